@@ -25,7 +25,7 @@ export function storedSchedules(count: number): () => void {
     const row = rows.get(key)
     return row && records.decodeSchedule(row)
   })
-  const { machine } = shard
+  const { machine, due } = shard
   shard.entry(Array.from({ length: count }, (_, i) => buildCreateCommand(i)))
   const { changes } = machine.takeChanges()
   for (const { type, key, record } of changes) {
@@ -36,7 +36,7 @@ export function storedSchedules(count: number): () => void {
   machine.addLoaded(changes.flatMap(({ putDue }) => putDue ?? []))
   machine.endLoad()
   const driver = new ScheduleDriver({
-    machine: () => machine,
+    due: () => due,
     clock: systemClock,
     cache: new ScheduleCache(plainSources),
     allowsOwedRuns: () => true,
@@ -46,11 +46,11 @@ export function storedSchedules(count: number): () => void {
   })
   return () => {
     shard.openAt(dueMs)
-    machine.collectDue(count)
+    due.collectDue(count)
     for (let plan = driver.plan(dueMs); plan.commands.length > 0; plan = driver.plan(dueMs)) {
       shard.entry(plan.commands.map(commandFromFields))
-      machine.collectDue(count)
-      shard.complete(machine.takeReady(count).map(({ key }) => key))
+      due.collectDue(count)
+      shard.complete(due.takeReady(count).map(({ key }) => key))
     }
     if (machine.taskCount !== count) throw new Error(`${machine.taskCount} runs of ${count}`)
   }

@@ -1,6 +1,7 @@
 // A workload that takes tasks from creation to completion in the state machine alone. It covers the
 // work that every replica does, including decoding log entries, but uses no disk or network.
 
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { commandToFields, decodeBatch, encodeBatch } from '#engine/shard/codec/command-codec'
 import {
   type Command,
@@ -18,11 +19,13 @@ const nothing = (): undefined => undefined
 
 export class Shard {
   readonly machine: Machine
+  readonly due: DueTasks
   private index = 0
 
   constructor(readSchedule: RecordReader['readSchedule'] = nothing) {
     const records = { readTask: nothing, readSchedule, readReservation: nothing }
-    this.machine = createMachine({ records, meta: emptyShardMeta })
+    this.due = new DueTasks(createMachine({ records, meta: emptyShardMeta }))
+    this.machine = this.due.machine
     this.machine.beginLoad(startMs + 3_600_000)
     this.machine.endLoad()
   }
@@ -61,13 +64,13 @@ export function cycle(count: number): void {
   }
   shard.machine.takeChanges()
   shard.entry([{ type: 'AdvanceClock', clockMs: startMs + 1_000, sparesSessions: false }])
-  shard.machine.collectDue(count)
+  shard.due.collectDue(count)
   for (const positions of splitIntoEntries(count)) {
-    shard.machine.takeReady(positions.length)
+    shard.due.takeReady(positions.length)
     shard.complete(positions.map(buildTaskKey))
   }
   if (shard.machine.leaseCount !== 0) throw new Error('a lease is left')
-  if (shard.machine.readyCount !== 0) throw new Error('a task was not granted')
+  if (shard.due.readyCount !== 0) throw new Error('a task was not granted')
 }
 
 function buildSuccessResult(task: number, token: number) {

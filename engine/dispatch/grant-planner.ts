@@ -5,15 +5,10 @@
 //   LEADER-2. An executor sees a task only after its grant is committed and applied here.
 
 import { assert } from '#base/assert'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import {
-  contentBytes,
-  type Machine,
-  isTooLateToStart,
-  isWaitList,
-  namespaceOf,
-  type TaskRecord,
-} from '#machine'
+import { isWaitList } from '#engine/dispatch/lanes/wait-list'
+import { contentBytes, isTooLateToStart, namespaceOf, type TaskRecord } from '#machine'
 import { InheritedBacklog } from './inherited-backlog.ts'
 import { LaneFiller } from './lane-filler.ts'
 import type { Contender } from './slots/lane-turns.ts'
@@ -87,27 +82,27 @@ export class GrantPlanner {
     this.#leader = leader
     const { clock, wakeAt, pauses, limits, hosts, keys, archive } = options
     const { isActive, canGrant } = leader
-    const machine = (): Machine => options.replica.machine
-    this.#contender = { machine, agingMsOf: this.#agingMsOf, canGrant }
+    const due = (): DueTasks => options.replica.due
+    this.#contender = { due, agingMsOf: this.#agingMsOf, canGrant }
     this.#localLanes = new SlotLanes(this.#contender, options.slotTurns)
     this.#remoteLanes = new SlotLanes(this.#contender)
     this.#remoteLanes.join()
-    this.#backlog = new InheritedBacklog(machine, this.#localLanes)
+    this.#backlog = new InheritedBacklog(due, this.#localLanes)
     const { background } = options.replica
-    this.#lanes = new LaneFiller({ background, machine, clock, wakeAt, isActive })
+    this.#lanes = new LaneFiller({ background, due, clock, wakeAt, isActive })
     this.#resources = [hosts, keys]
-    this.#waitTimeouts = new WaitTimeouts({ machine, clock, wakeAt }, hosts)
-    const appliedIndex = (): number => machine().appliedIndex
+    this.#waitTimeouts = new WaitTimeouts({ due, clock, wakeAt }, hosts)
+    const appliedIndex = (): number => due().machine.appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
     this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
-    this.#overflow = new Overflow(machine, limits.waiting)
+    this.#overflow = new Overflow(due, limits.waiting)
     this.#handshakes =
       options.handshakes && new HandshakeWaits(options.handshakes, this.#contender, wakeIn)
     this.#conditions = new StartConditions([
       pauseCondition(pauses),
       this.#archiveWait,
       this.#overflow,
-      ...this.#resources.map((queues) => queues.condition(machine)),
+      ...this.#resources.map((queues) => queues.condition(due)),
       ...(this.#handshakes ? [this.#handshakes] : []),
       limits.condition,
     ])
@@ -119,7 +114,7 @@ export class GrantPlanner {
     for (const queues of this.#resources) queues.lead(this.#contender)
     const { limits, replica, session, hosts } = this.#options
     session.onSuccess = (key, token) => hosts.noteSuccess(key, token)
-    replica.machine.setWeightOverrides((queue, key) => limits.view.weightOf(queue, key))
+    replica.due.lanes.storage.weightOf = (queue, key) => limits.view.weightOf(queue, key)
   }
 
   follow(): void {
@@ -138,8 +133,8 @@ export class GrantPlanner {
 
   /** Must be called at the start of each pass. */
   begin(term: number): void {
-    const { machine } = this.#options.replica
-    for (const queues of this.#resources) queues.begin(machine, this.#backlog.readsMax)
+    const { due } = this.#options.replica
+    for (const queues of this.#resources) queues.begin(due, this.#backlog.readsMax)
     this.#options.limits.begin(term)
     this.#handshakes?.begin(this.#options.clock.monotonicMs())
     this.isWaitingItsTurn = false
@@ -149,7 +144,7 @@ export class GrantPlanner {
   settle(): void {
     this.#options.limits.permits?.settle()
     this.#handshakes?.settleGrants()
-    for (const queues of this.#resources) queues.settleGrants(this.#options.replica.machine)
+    for (const queues of this.#resources) queues.settleGrants(this.#options.replica.due)
   }
 
   /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in passes. */
@@ -162,24 +157,24 @@ export class GrantPlanner {
   /** Plans the grants for this node's executor, and expires tasks that are too late to start. */
   planLocal(asOfMs: number, startedMs: number): WorkPlan | undefined {
     this.#backlog.beginPass(asOfMs)
-    const { machine } = this.#options.replica
-    if (asOfMs > machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
+    const { due } = this.#options.replica
+    if (asOfMs > due.machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
-      this.#lanes.fill(machine.clockMs)
+      this.#lanes.fill(due.machine.clockMs)
       const mayRelease =
         this.#resources.some((one) => one.hasWaitLists) ||
         this.#archiveWait.isInUse ||
         (this.#handshakes?.waitingCount ?? 0) > 0
-      if (machine.readyCount === 0 && !mayRelease) return undefined
+      if (due.readyCount === 0 && !mayRelease) return undefined
     }
     this.#archiveWait.expire(asOfMs)
     this.#releaseParked()
     this.#lanes.fill(asOfMs)
-    if (machine.readyCount === 0) return undefined
+    if (due.readyCount === 0) return undefined
     this.#routeWorkerTasks(asOfMs)
     // If priorities compete, the first slots may belong to other shards, so look at all of them.
-    const isContested = machine.readyCount > 0 && this.#localLanes.begin(startedMs)
-    const wanted = isContested ? Infinity : machine.readyCount
+    const isContested = due.readyCount > 0 && this.#localLanes.begin(startedMs)
+    const wanted = isContested ? Infinity : due.readyCount
     const slots = this.#options.slots.reserve(Math.min(grantsPerEntryMax, wanted))
     this.#slotCount += slots
     this.isWaitingItsTurn = slots === 0
@@ -189,7 +184,7 @@ export class GrantPlanner {
     for (const task of this.#takeStartable(this.#localLanes, slots, asOfMs)) {
       // This check must match the machine's. A task that the machine refuses
       // to expire would come back here for ever.
-      if (isTooLateToStart(task, asOfMs, machine.level)) expired.push(task.key)
+      if (isTooLateToStart(task, asOfMs, due.machine.level)) expired.push(task.key)
       else granted.push(task)
     }
     // Older versions stored timers without marking those of worker tasks. Such tasks are only
@@ -223,9 +218,9 @@ export class GrantPlanner {
   audit(isFull: boolean): void {
     const { limits, replica } = this.#options
     assert(this.#slotCount === 0, 'DISPATCH-2: a pass uses or returns the slots that it reserves')
-    replica.machine.auditDue(isFull)
+    replica.due.audit(isFull)
     limits.audit(isFull)
-    for (const queues of this.#resources) queues.audit(replica.machine, isFull)
+    for (const queues of this.#resources) queues.audit(replica.due, isFull)
   }
 
   /** Makes all due tasks ready again, and counts anew, as the leader of a new term would. */
@@ -235,7 +230,7 @@ export class GrantPlanner {
     this.#releaseSlots(this.#slotCount)
     limits.reset()
     for (const queues of this.#resources) queues.returnLostAdmissions()
-    replica.machine.rebuildDue()
+    replica.due.rebuild()
     this.lead()
     wakeAt(clock.wallMs() + 1)
   }
@@ -249,7 +244,7 @@ export class GrantPlanner {
     if (keys.length === 0) return undefined
     return createPlan([{ type: 'ExpireTasks', keys }], (error) => {
       if (error === undefined) return
-      for (const key of keys) this.#options.replica.machine.putBackReady(key)
+      for (const key of keys) this.#options.replica.due.putBackReady(key)
     })
   }
 
@@ -261,18 +256,18 @@ export class GrantPlanner {
     this.#leader.onGrant(startedMs)
     const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
     const settle: WorkPlan['settle'] = (error, [, outcome]) => {
-      const { machine } = replica
+      const { due } = replica
       this.#releaseSlots(keys.length)
       if (error !== undefined || outcome?.ok !== true) {
-        for (const key of keys) machine.putBackReady(key)
+        for (const key of keys) due.putBackReady(key)
         return
       }
       // Record the renewal only after the check above: a refused grant means that the session has
       // expired.
       session.recordRenewal(startedMs)
       for (const position of outcome.granted ?? []) {
-        const task = machine.readTask(keys[position] ?? '')
-        if (task !== undefined) session.start(task, machine)
+        const task = due.machine.readTask(keys[position] ?? '')
+        if (task !== undefined) session.start(task, due.machine)
       }
     }
     return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
@@ -282,7 +277,7 @@ export class GrantPlanner {
     const { limits, hosts, replica } = this.#options
     // A task whose permit has lapsed comes from the head of its line, and returns there.
     const joinsLine =
-      isWaitList(waitList, 'limit') && replica.machine.releasedFrom(task.key) !== waitList
+      isWaitList(waitList, 'limit') && replica.due.lanes.releasedFrom(task.key) !== waitList
     const overflow = joinsLine ? this.#overflow.divert(task) : undefined
     const needsHandshake = isWaitList(waitList, 'handshake')
     const lacksConnection = (): boolean =>
@@ -295,7 +290,7 @@ export class GrantPlanner {
    * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
    */
   #takeStartable(laneSet: SlotLanes, slots: number, asOfMs: number): TaskRecord[] {
-    const { machine } = this.#options.replica
+    const { due } = this.#options.replica
     const taken: TaskRecord[] = []
     const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
     const { view, permits } = this.#options.limits
@@ -325,7 +320,7 @@ export class GrantPlanner {
       for (const task of some) {
         bytes += contentBytes(task)
         // A task released from a wait list has capacity reserved, and must not queue again.
-        if (isOverBudget() && !machine.wasReleased(task.key)) {
+        if (isOverBudget() && !due.lanes.wasReleased(task.key)) {
           behind.push(task.key)
           continue
         }
@@ -337,7 +332,7 @@ export class GrantPlanner {
           this.#waitTimeouts.note(task, waitList, asOfMs)
         }
       }
-      for (const key of behind.toReversed()) machine.putBackReady(key, asOfMs)
+      for (const key of behind.toReversed()) due.putBackReady(key, asOfMs)
     }
     requestWindow?.end(taken.length)
     // More tasks may be ready than one pass examines, or other shards may not use their slots.
@@ -349,10 +344,10 @@ export class GrantPlanner {
 
   /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
   #routeWorkerTasks(asOfMs: number): void {
-    const { machine } = this.#options.replica
+    const { due } = this.#options.replica
     const { work, pauses, clock } = this.#options
     for (let count = 0, bytes = 0; this.#fitsPass('jobs', count, bytes); count += 1) {
-      const [task] = machine.takeWork(1, asOfMs)
+      const [task] = due.takeWork(1, asOfMs)
       if (task === undefined) return
       bytes += contentBytes(task)
       this.#backlog.noteRead(task)
@@ -373,25 +368,22 @@ export class GrantPlanner {
     this.#options.agingMsOf(namespaceOf(key), definition.queue)
 
   #releaseParked(): void {
-    const { machine } = this.#options.replica
+    const { due } = this.#options.replica
     const { pauses, clock } = this.#options
-    if (this.#conditions.release(machine, parkedPerPassMax))
-      this.#options.wakeAt(clock.wallMs() + 1)
-    if (pauses.nextEndMs !== Number.POSITIVE_INFINITY && machine.waitLists('pause').length > 0) {
+    if (this.#conditions.release(due, parkedPerPassMax)) this.#options.wakeAt(clock.wallMs() + 1)
+    if (pauses.nextEndMs !== Number.POSITIVE_INFINITY && due.lanes.waitLists('pause').length > 0) {
       this.#options.wakeAt(pauses.nextEndMs)
     }
     this.#handshakes?.release(parkedPerPassMax)
-    const tryInMs = Math.min(
-      ...this.#resources.map((one) => one.release(machine, parkedPerPassMax)),
-    )
+    const tryInMs = Math.min(...this.#resources.map((one) => one.release(due, parkedPerPassMax)))
     if (tryInMs !== Number.POSITIVE_INFINITY)
       this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
   }
 
   #fitsPass(kind: 'jobs' | 'others', parkedCount: number, bytes: number): boolean {
-    const { machine } = this.#options.replica
+    const { due } = this.#options.replica
     const { shardCount } = this.#localLanes
-    const dueCount = machine.readyCount + machine.uncollectedCount()
+    const dueCount = due.readyCount + due.uncollectedCount()
     if (dueCount > Math.min(parkedPerPassMax, largeBacklogFrom / shardCount))
       this.#hasLargeBacklog = true
     else if (dueCount <= parkedInBacklogMax.jobs / shardCount) this.#hasLargeBacklog = false

@@ -4,8 +4,9 @@
 // the backlog is known to hold its "kind": tasks with the same queue, host and priority.
 //   LEADER-30. A new task overtakes inherited tasks of its kind only if none of them has been read.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { hostOfTask } from '#engine/shard/task-host'
-import { laneOf, type Machine, siblingKey, type TaskRecord } from '#machine'
+import { laneOf, siblingKey, type TaskRecord } from '#machine'
 
 /** The number of inherited tasks that all leaders on a node read in one pass. */
 const readsPerPassMax = 512
@@ -44,13 +45,13 @@ interface Sorting {
 }
 
 export class InheritedBacklog {
-  readonly #machine: () => Machine
+  readonly #due: () => DueTasks
   readonly #led: LedShards
   #isNewLeader = false
   #sorting: Sorting | undefined
 
-  constructor(machine: () => Machine, led: LedShards) {
-    this.#machine = machine
+  constructor(due: () => DueTasks, led: LedShards) {
+    this.#due = due
     this.#led = led
   }
 
@@ -68,7 +69,7 @@ export class InheritedBacklog {
 
   end(): void {
     this.#sorting = undefined
-    this.#machine().setCollectListener(undefined)
+    this.#due().onCollect = undefined
   }
 
   /** Must be called for each task that the scheduler takes from the ready lanes. */
@@ -85,15 +86,15 @@ export class InheritedBacklog {
     if (this.#isNewLeader) this.#begin()
     const sorting = this.#sorting
     if (sorting === undefined) return
-    const machine = this.#machine()
+    const due = this.#due()
     // After a restart, the backlog's timers may still be on their way from the disk.
-    if (machine.loadedUntilMs <= sorting.untilMs) return
-    if (machine.uncollectedCount() <= manyTimers) sorting.passShare = 1
+    if (due.machine.loadedUntilMs <= sorting.untilMs) return
+    if (due.uncollectedCount() <= manyTimers) sorting.passShare = 1
     else sorting.passShare = this.#led.isAnyLoading ? shortPasses.besideLoad : shortPasses.usual
     const timersMax = Math.ceil((sorting.passShare * timersPerPassMax) / this.#led.shardCount)
-    sorting.isCollected = machine.collectDue(timersMax, asOfMs) < timersMax
-    const isLoaded = !machine.paging.timers.isLoadingBacklog
-    const isSorted = isLoaded && sorting.isCollected && machine.readyCount < sampleSize
+    sorting.isCollected = due.collectDue(timersMax, asOfMs) < timersMax
+    const isLoaded = !due.machine.paging.timers.isLoadingBacklog
+    const isSorted = isLoaded && sorting.isCollected && due.readyCount < sampleSize
     if (isSorted || sorting.newKeys.length >= newTasksMax) this.end()
     else if (sorting.readCountByLane.some((count) => count >= sampleSize)) {
       this.#promoteNewTasks(sorting, this.readsMax ?? 0)
@@ -102,7 +103,7 @@ export class InheritedBacklog {
 
   #begin(): void {
     this.#isNewLeader = false
-    const untilMs = this.#machine().clockMs
+    const untilMs = this.#due().machine.clockMs
     // A shard whose clock has never advanced has had no due task.
     if (untilMs === 0) return
     const newKeys: string[] = []
@@ -115,21 +116,21 @@ export class InheritedBacklog {
       isCollected: false,
       passShare: 1,
     }
-    this.#machine().setCollectListener((key, dueMs) => {
+    this.#due().onCollect = (key, dueMs) => {
       if (dueMs > untilMs) newKeys.push(key)
-    })
+    }
   }
 
   #promoteNewTasks(sorting: Sorting, limit: number): void {
     const { newKeys, checkedCount, kinds, readCountByLane } = sorting
     for (const key of newKeys.slice(checkedCount, checkedCount + limit)) {
       sorting.checkedCount += 1
-      const task = this.#machine().readTask(key)
+      const task = this.#due().machine.readTask(key)
       if (task === undefined) continue
       const [kind, lane] = [formatKind(task), laneOf(task.definition)]
       // If this task stays behind, the later ones of its kind must do so too.
       if ((readCountByLane[lane] ?? 0) < sampleSize) kinds.add(kind)
-      if (!kinds.has(kind)) this.#machine().promoteReady(key, lane)
+      if (!kinds.has(kind)) this.#due().lanes.promote(key, lane)
     }
   }
 }

@@ -5,17 +5,18 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { until } from '#engine/testing/solo-raft-group'
 import { ModelShell } from '#engine/machine/testing/model-shell'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import type { Command, Machine } from '#machine'
+import type { Command } from '#machine'
 import { LaneFiller } from './lane-filler.ts'
 
 const taskCount = 2_000
 const dueMs = 1_000
 
-function machineWithBurst(): Machine {
+function createBurst(): DueTasks {
   const shell = new ModelShell(createPrng(1), {})
   shell.machine.beginLoad(10 ** 9)
   shell.machine.endLoad()
@@ -28,19 +29,19 @@ function machineWithBurst(): Machine {
     atMs: 1,
     commands: [{ type: 'AdvanceClock', clockMs: dueMs, sparesSessions: false }],
   })
-  return shell.machine
+  return shell.due
 }
 
 test('a burst is queued in batches, which go on without further steps', async () => {
-  const machine = machineWithBurst()
+  const due = createBurst()
   const filler = new LaneFiller({
     background: new BackgroundScheduler(systemClock, assert.ifError),
-    machine: () => machine,
+    due: () => due,
     clock: systemClock,
     isActive: () => true,
     wakeAt: () => {},
   })
   filler.fill(dueMs)
-  assert.ok(machine.readyCount < taskCount)
-  await until(() => machine.readyCount === taskCount)
+  assert.ok(due.readyCount < taskCount)
+  await until(() => due.readyCount === taskCount)
 })

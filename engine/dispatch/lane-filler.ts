@@ -10,7 +10,7 @@ import type { LeaderContext } from './pass/work-plan.ts'
 const collectMax = 500
 const collectMin = 32
 
-interface LaneFillerOptions extends Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'> {
+interface LaneFillerOptions extends Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'> {
   readonly background: BackgroundScheduler
   readonly isActive: () => boolean
 }
@@ -25,16 +25,16 @@ export class LaneFiller {
 
   /** Collects the tasks due at `asOfMs`, and schedules further batches if one is not enough. */
   fill(asOfMs: number): void {
-    const { background, machine, clock, isActive, wakeAt } = this.options
+    const { background, due, clock, isActive, wakeAt } = this.options
     // The scheduler calls this at every pass. If a batch is already scheduled and enough tasks are
     // ready, the pass collects only a few, among which are those of any queue that has just joined.
-    const limit = this.isFilling && machine().readyCount >= collectMax ? collectMin : collectMax
-    if (machine().collectDue(limit, asOfMs) < collectMax || this.isFilling) return
+    const limit = this.isFilling && due().readyCount >= collectMax ? collectMin : collectMax
+    if (due().collectDue(limit, asOfMs) < collectMax || this.isFilling) return
     this.isFilling = true
     void background.nextUrgentSlice().then(() => {
       this.isFilling = false
       if (!isActive()) return
-      this.fill(machine().clockMs)
+      this.fill(due().machine.clockMs)
       wakeAt(clock.wallMs() + 1)
     })
   }

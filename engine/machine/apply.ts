@@ -11,7 +11,7 @@ import { mix } from './state-hash.ts'
 import { processEndedTasks } from './tasks/task-ends.ts'
 import { endWaits, expireTasks, grantLeases } from './attempts/grants.ts'
 import { addChildren, createGroup } from './groups/group-commands.ts'
-import { storeBuckets } from './dispatch/stored-buckets.ts'
+import { storeBuckets } from './records/stored-buckets.ts'
 import { raiseLevel } from './level.ts'
 import type { EntryPosition } from './machine.ts'
 import {

@@ -18,19 +18,17 @@ import {
   timerOfTask,
 } from './tasks/task-rules.ts'
 
-export function checkInvariants(state: State): void {
+export function checkInvariants(state: State, isQueued: (row: DueRow) => boolean): void {
   state.tasks.checkInvariants()
   state.schedules.checkInvariants()
   state.reservations.checkInvariants()
   state.timers.fire.checkInvariants()
   state.timers.expiry.checkInvariants()
   state.timers.removal.checkInvariants()
-  state.ready.checkInvariants()
-  state.dueSchedules.checkInvariants()
   assert(state.timers.boundMs >= state.timers.loadedUntilMs, 'the window only grows')
   checkLeases(state)
   for (const task of state.tasks.inMemory()) checkTask(state, task)
-  checkTimers(state)
+  checkTimers(state, isQueued)
 }
 
 function checkTask(state: State, task: TaskRecord): void {
@@ -84,7 +82,7 @@ function checkLeases(state: State): void {
  * Checks that every record in memory whose timer lies within the loaded time window has that timer
  * in a timing wheel or is already queued as due (WHEEL-6).
  */
-function checkTimers(state: State): void {
+function checkTimers(state: State, isQueued: (row: DueRow) => boolean): void {
   const expiry = new Set(
     state.timers.expiry.rows().concat(state.timers.removal.rows()).map(formatTimerId),
   )
@@ -102,10 +100,9 @@ function checkTimers(state: State): void {
       assert(state.order.has(row), 'ORDER-8: a due or retrying task is in the order', () => row)
     }
     if (!isLoaded || state.timers.mayBeOnDisk(row)) continue
-    const collected = row.kind === 'FIRE' ? state.ready : state.dueSchedules
     const isSet =
       row.kind === 'FIRE' || row.kind === 'SCHEDULE'
-        ? fire.has(formatTimerId(row)) || collected.has(row.key) || putAside.has(row.number)
+        ? fire.has(formatTimerId(row)) || isQueued(row) || putAside.has(row.number)
         : expiry.has(formatTimerId(row))
     assert(isSet, 'WHEEL-6: a timer in the window is in its wheel', () => row)
   }

@@ -4,8 +4,7 @@ import { applyEntry, loadNeeded } from './apply.ts'
 import { checkInvariants } from './check-invariants.ts'
 import type { CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './effects/events.ts'
-import * as leader from './dispatch/leader-view.ts'
-import { noSession } from './attempts/leases.ts'
+import { type LeaseListener, noSession } from './attempts/leases.ts'
 import { limits } from './limits.ts'
 import type {
   ChangeSet,
@@ -15,14 +14,14 @@ import type {
   Machine,
   MachineObserver,
   Paging,
+  QueueListener,
   ReadAhead,
   RecordLoader,
   RecordReader,
   RevokedLease,
 } from './machine.ts'
 import type { Measurement } from './effects/measurements.ts'
-import { restoreHolder, findTaskAhead } from './dispatch/ordering-waits.ts'
-import type { WaitListType } from './dispatch/wait-list.ts'
+import { restoreHolder } from './ordering/ordering-rules.ts'
 import { createPaging } from './store/paging.ts'
 import { createReadAhead } from './store/read-ahead.ts'
 import type { DueCounts } from './records/due-counts.ts'
@@ -34,7 +33,7 @@ import type {
   TaskRecord,
 } from './records/records.ts'
 import type { ScheduleRecord } from './records/schedule-records.ts'
-import { type Bounds, createState, type State } from './state.ts'
+import { type Bounds, createState, type State, type StateView } from './state.ts'
 import type { VisibleTaskState } from './records/states.ts'
 import { stateAt } from './tasks/task-rules.ts'
 import type { TaskTransition } from './effects/transitions.ts'
@@ -48,7 +47,14 @@ export interface MachineOptions {
   readonly bounds?: Partial<Bounds>
 }
 
-export function createMachine({ records, loader, meta, bounds }: MachineOptions): Machine {
+/** A machine as its queues of due tasks see it. */
+export interface OwnedMachine extends Machine {
+  attach(queues: QueueListener, leases: LeaseListener): StateView
+  /** Compares the derived indexes with the records, and throws if they differ. Tests call this. */
+  checkInvariants(isQueued: (row: DueRow) => boolean): void
+}
+
+export function createMachine({ records, loader, meta, bounds }: MachineOptions): OwnedMachine {
   const state = createState(records, meta, { ...limits, ...bounds })
   state.loader = loader
   return new ShardMachine(state)
@@ -58,7 +64,7 @@ export function createMachine({ records, loader, meta, bounds }: MachineOptions)
  * This is a class so that all shards share one V8 hidden class. V8 would store an object literal
  * with getters as a slower hash table.
  */
-class ShardMachine implements Machine {
+class ShardMachine implements OwnedMachine {
   readonly #state: State
   readonly ahead: ReadAhead
   readonly paging: Paging
@@ -182,27 +188,6 @@ class ShardMachine implements Machine {
     return this.#state.leases.get(task)?.sessionId === noSession
   }
 
-  leasesByScope(): ReadonlyMap<string, number> {
-    return this.#state.leases.byScope
-  }
-
-  leasesAt(scope: string): number {
-    return this.#state.leases.countAt(scope)
-  }
-
-  setLeaseListener(listener: ((scope: string) => void) | undefined): void {
-    this.#state.leases.onChange = listener
-  }
-
-  addLeaseEndListener(listener: (key: string) => void): void {
-    this.#state.leases.endListeners.push(listener)
-  }
-
-  setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void {
-    const { leases, tasks } = this.#state
-    leases.setExtraScope(scopeOf, (key) => tasks.read(key))
-  }
-
   revoked(): readonly RevokedLease[] {
     return this.#state.revoked
   }
@@ -235,154 +220,6 @@ class ShardMachine implements Machine {
     const { touched } = this.#state
     if (touched.length > 0) this.#state.touched = []
     return touched
-  }
-
-  nextDueMs(withRemovals = true): number | undefined {
-    return leader.nextDueMs(this.#state, withRemovals)
-  }
-
-  nextRemovalMs(): number {
-    return leader.nextRemovalMs(this.#state)
-  }
-
-  collectDue(limit: number, asOfMs?: number): number {
-    return leader.collectDue(this.#state, limit, asOfMs)
-  }
-
-  collectPutAside(limit: number, asOfMs: number): number | undefined {
-    return leader.collectPutAside(this.#state, limit, asOfMs)
-  }
-
-  get readyCount(): number {
-    return this.#state.ready.size
-  }
-
-  uncollectedCount(): number {
-    return this.#state.timers.fire.dueCount
-  }
-
-  countUnreadJobs(): number {
-    return leader.countUnreadJobs(this.#state)
-  }
-
-  lanesInUse(waitList: string): number[] {
-    return leader.lanesInUse(this.#state, waitList)
-  }
-
-  laneSize(lane: number, waitList: string): number {
-    return this.#state.ready.laneSize(lane, waitList)
-  }
-
-  peekLane(lane: number, waitList: string): TaskRecord | undefined {
-    return leader.peekLane(this.#state, lane, waitList)
-  }
-
-  takeReady(limit: number, asOfMs?: number, onlyLane?: number): TaskRecord[] {
-    return leader.takeReady(this.#state, limit, asOfMs, onlyLane)
-  }
-
-  takeWork(limit: number, asOfMs?: number): TaskRecord[] {
-    return leader.takeWork(this.#state, limit, asOfMs)
-  }
-
-  moveReadyToFront(key: string): boolean {
-    return leader.moveReadyToFront(this.#state, key)
-  }
-
-  promoteReady(key: string, lane: number): void {
-    this.#state.ready.promote(key, lane)
-  }
-
-  setCollectListener(listener: ((key: string, dueMs: number) => void) | undefined): void {
-    this.#state.ready.onCollect = listener
-  }
-
-  putBackReady(key: string, asOfMs?: number): void {
-    leader.putBackReady(this.#state, key, asOfMs)
-  }
-
-  holdReady(key: string, waitList: string, place?: 'byAge' | 'apart'): void {
-    leader.holdReady(this.#state, key, waitList, place)
-  }
-
-  takeTask(key: string, asOfMs: number): TaskRecord | undefined {
-    return leader.takeTask(this.#state, key, asOfMs)
-  }
-
-  releaseHeldTask(key: string): void {
-    this.#state.ready.releaseKey(key)
-  }
-
-  setUnholdListener(listener: (id: number) => void): void {
-    this.#state.ready.onUnpark = listener
-  }
-
-  heldAt(key: string): string | undefined {
-    return this.#state.ready.waitListOf(key)
-  }
-
-  findOrderBlocker(task: TaskRecord): string | undefined {
-    return findTaskAhead(this.#state, task)
-  }
-
-  prioritizePermitHolder(waitList: string, priority: number, from: string): void {
-    this.#state.ready.prioritizePermitHolder(waitList, priority, from)
-  }
-
-  waitLists(type?: WaitListType): string[] {
-    return this.#state.ready.waitLists(type)
-  }
-
-  parkedCount(waitList: string, queue?: string): number {
-    return this.#state.ready.parkedCount(waitList, queue)
-  }
-
-  releasedCount(waitList: string): number {
-    return this.#state.ready.releasedCount(waitList)
-  }
-
-  wasReleased(key: string): boolean {
-    return this.releasedFrom(key) !== ''
-  }
-
-  releasedFrom(key: string): string {
-    return this.#state.ready.releasedFrom(key)
-  }
-
-  get heldIds(): Machine['heldIds'] {
-    return this.#state.ready.ids
-  }
-
-  setWeightOverrides(weightOf: (queue: string, key: string) => number): void {
-    this.#state.ready.storage.weightOf = weightOf
-  }
-
-  releaseHeld(waitList: string, limit: number, onlyLane?: number): number {
-    return leader.releaseHeld(this.#state, waitList, limit, onlyLane)
-  }
-
-  takeDueSchedules(limit: number, asOfMs?: number): ScheduleRecord[] {
-    return leader.takeDueSchedules(this.#state, limit, asOfMs)
-  }
-
-  putBackSchedule(key: string): void {
-    leader.putBackSchedule(this.#state, key)
-  }
-
-  auditDue(isFull: boolean): void {
-    leader.audit(this.#state, isFull)
-  }
-
-  rebuildDue(): void {
-    leader.rebuild(this.#state)
-  }
-
-  countWaitLists(type: WaitListType): number {
-    return this.#state.ready.countWaitLists(type)
-  }
-
-  listParked(waitList: string): string[] {
-    return this.#state.ready.listParked(waitList)
   }
 
   takeChanges(): ChangeSet {
@@ -425,7 +262,13 @@ class ShardMachine implements Machine {
     return behind.buildMeta(this.#state)
   }
 
-  checkInvariants(): void {
-    checkInvariants(this.#state)
+  attach(queues: QueueListener, leases: LeaseListener): StateView {
+    this.#state.listener = queues
+    this.#state.leases.listener = leases
+    return this.#state
+  }
+
+  checkInvariants(isQueued: (row: DueRow) => boolean): void {
+    checkInvariants(this.#state, isQueued)
   }
 }

@@ -28,7 +28,10 @@ export * from './records/family-records.ts'
 export { cutText, logBytes, keepNewestLines } from './attempts/attempt-output.ts'
 export { type DigestRoom, measureRoom, placeEvent } from './tasks/digest-commands.ts'
 export type * from './command.ts'
-export { createMachine } from './create-machine.ts'
+export { createMachine, type OwnedMachine } from './create-machine.ts'
+export type { StateView } from './state.ts'
+export { isKnownStale } from './timers/clock.ts'
+export { findTaskAhead, isBlockedByOrder } from './ordering/ordering-rules.ts'
 export { TaskCounts } from './records/counts.ts'
 export { DueCounts, type DueOfQueue } from './records/due-counts.ts'
 export { mix } from './state-hash.ts'
@@ -39,7 +42,7 @@ export {
   hasSucceeded,
   isKnownDone,
 } from './attempts/late-success.ts'
-export { noSession, timeoutAtMs } from './attempts/leases.ts'
+export { type LeaseListener, noSession, timeoutAtMs } from './attempts/leases.ts'
 export { formatIdempotencyKey, isContentInDoubt, mayKeyBeUsed } from './tasks/revisions.ts'
 export { hasSameContent } from './tasks/spec-content.ts'
 export { latestLevel } from './level.ts'
@@ -73,6 +76,7 @@ export {
   ageBeginsMs,
   dueAtMs,
   buildDueExtra,
+  isReady,
   isSnoozed,
   isSuspended,
   hasEnded,
@@ -89,16 +93,15 @@ export {
   scheduleDueMs,
   timerOfReservation,
   qualifyOrderingKey,
+  timerOfSchedule,
   timerOfTask,
   buildInitialTask,
   workLane,
 } from './tasks/task-rules.ts'
 export * from './qualified-name.ts'
 export * from './records/states.ts'
-export * from './dispatch/wait-list.ts'
 export { keepsPause, type PauseTerms } from './pause-rule.ts'
 export { listDependents } from './undo/cancel-marks.ts'
-export { type Head, Rotation, Turns, type TurnTaker } from './dispatch/turns.ts'
 export { isInFuture } from './timers/present.ts'
 export {
   computeEarliestStartMs,
@@ -111,6 +114,6 @@ export {
   findJitterEndMs,
   listWaitingForJitter,
 } from './schedules/jittered-runs.ts'
-export { buildBucketKey } from './dispatch/stored-buckets.ts'
+export { buildBucketKey } from './records/stored-buckets.ts'
 export * from './timers/positions.ts'
 export { nameQueueParts, queueOfPart, type QueueParts } from './timers/queue-parts.ts'

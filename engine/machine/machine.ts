@@ -4,8 +4,8 @@
 // changes since the last flush form the overlay. The replica that hosts the machine takes them
 // (`takeChanges`), writes them in one atomic batch with `meta`, and confirms (`changesWritten`).
 // Distant timers are stored in the due index on disk. `beginLoad`, `addLoaded` and `endLoad` move a
-// time window of that index into the timing wheel. Due tasks are queued in the ready lanes, one per
-// priority, or on a wait list while a pause, a limit or a missing worker holds them back.
+// time window of that index into the timing wheel. The queues of due tasks are not replicated, and
+// lie outside the machine (engine/dispatch/lanes/).
 
 import type { Command, CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './effects/events.ts'
@@ -26,7 +26,6 @@ import type { Paging } from './store/paging-types.ts'
 
 export * from './records/rows.ts'
 export type * from './store/paging-types.ts'
-import type { WaitListType } from './dispatch/wait-list.ts'
 
 /** Reads records from disk, ignoring the overlay. A missing record is returned as undefined. */
 export interface RecordReader {
@@ -173,16 +172,6 @@ export interface Machine {
   leaseTokenOf(task: number): number | undefined
   /** Returns whether a webhook's receiver has taken the lease over, to report later (LEASE-6). */
   isTakenOver(task: number): boolean
-  /** The number of leases in each `namespace/`, `namespace/queue` and `namespace/queue/key`. */
-  leasesByScope(): ReadonlyMap<string, number>
-  /** Counts the leases in one of those scopes. */
-  leasesAt(scope: string): number
-  /** Counts each lease in one more scope, until the next call. Reads every leased task. */
-  setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void
-  /** Sets the function that is told of each scope whose number of leases changes. */
-  setLeaseListener(listener: ((scope: string) => void) | undefined): void
-  /** Adds a function that is told the key of each task whose lease ends or is replaced. */
-  addLeaseEndListener(listener: (key: string) => void): void
   /** Leases that the last entry revoked; their executors must be notified. */
   revoked(): readonly RevokedLease[]
   /** Returns the exact number of tasks by namespace, queue and stored state. */
@@ -201,99 +190,6 @@ export interface Machine {
   unwatch(key: string): void
   /** Watched tasks that changed since the last call. */
   takeTouched(): readonly string[]
-
-  // ---- The leader's view. These are hints, which are checked again when a command is applied.
-  /**
-   * Returns the next time at which the leader has to advance the clock, or undefined if no timer is
-   * loaded. Tasks that are already due are ignored, since they only need `collectDue`.
-   */
-  nextDueMs(withRemovals?: boolean): number | undefined
-  /** Returns when the next task's retention ends, or Infinity if no such timer is loaded. */
-  nextRemovalMs(): number
-  /** Moves up to `limit` due timers from the wheel into the ready lanes; returns how many. */
-  collectDue(limit: number, asOfMs?: number): number
-  /**
-   * Moves up to `limit` tasks and schedules that have waited for the present (PRESENT-2) into the
-   * ready lanes. Returns when the next is due, or undefined if none waits.
-   */
-  collectPutAside(limit: number, asOfMs: number): number | undefined
-  readonly readyCount: number
-  /** Counts the timers that are due but have not been collected yet, including stale ones. */
-  uncollectedCount(): number
-  /** Counts the ready tasks that `takeWork` has yet to take. */
-  countUnreadJobs(): number
-  /** Lists the priorities on a wait list, highest first. '' stands for what `takeReady` takes. */
-  lanesInUse(waitList: string): number[]
-  laneSize(lane: number, waitList: string): number
-  /** Returns the task that would leave the lane next. */
-  peekLane(lane: number, waitList: string): TaskRecord | undefined
-  /**
-   * Takes up to `limit` ready tasks out of the lanes, by priority and then by due time. Return
-   * those that could not be granted with `putBackReady`.
-   */
-  takeReady(limit: number, asOfMs?: number, onlyLane?: number): TaskRecord[]
-  /** Takes ready tasks that workers pull. `takeReady` never returns those. */
-  takeWork(limit: number, asOfMs?: number): TaskRecord[]
-  /**
-   * Returns a taken task to the front of its lane. If it is not due at `asOfMs`, which defaults to
-   * the clock, it goes back to the timing wheel and loses its place.
-   */
-  putBackReady(key: string, asOfMs?: number): void
-  /** Lets a ready task pass its lane's backlog. Tasks with a fairness key take turns anyway. */
-  promoteReady(key: string, lane: number): void
-  /**
-   * Puts a ready task first among those of its priority and fairness key, if the first of them has
-   * the same due time. Returns whether it did.
-   */
-  moveReadyToFront(key: string): boolean
-  /** Sets the function that is told of each task that `collectDue` finds. */
-  setCollectListener(listener: ((key: string, dueMs: number) => void) | undefined): void
-  /**
-   * Moves a taken task to a wait list, until it is released from there. By default it goes last.
-   * With `byAge`, it goes first if it is older than the task that is first now. With `apart`, it
-   * joins a second group, which takes turns with all other tasks of its queue.
-   */
-  holdReady(key: string, waitList: string, place?: 'byAge' | 'apart'): void
-  /** Takes a held or ready task. Returns undefined if it is neither, or may not start after all. */
-  takeTask(key: string, asOfMs: number): TaskRecord | undefined
-  /** Moves a task from its wait list back to the ready lanes. */
-  releaseHeldTask(key: string): void
-  /** Sets the function that is told of each task that leaves a wait list, for whatever reason. */
-  setUnholdListener(listener: (id: number) => void): void
-  /** The wait list that holds a task, if any. */
-  heldAt(key: string): string | undefined
-  /** The key of the task with the same ordering key that blocks this one. */
-  findOrderBlocker(task: TaskRecord): string | undefined
-  /**
-   * Lets one task of this priority that was released from the wait list go next. The task that
-   * gives up its turn was released from the wait list `from`, which is '' if it has not waited.
-   */
-  prioritizePermitHolder(waitList: string, priority: number, from: string): void
-  waitLists(type?: WaitListType): string[]
-  /** Counts the tasks on a wait list, optionally only those of one `namespace/queue`. */
-  parkedCount(waitList: string, queue?: string): number
-  /** Counts the tasks that were released from the wait list and are still in the ready lanes. */
-  releasedCount(waitList: string): number
-  /** Whether a taken task had been released from a wait list. */
-  wasReleased(key: string): boolean
-  /** Returns that wait list, or ''. */
-  releasedFrom(key: string): string
-  /** Gives each held task a small id, which it keeps until it leaves its wait list. */
-  readonly heldIds: { find(key: string): number; keyOf(id: number): string }
-  /**
-   * Sets the function that returns the operator's override of the weight of a fairness key in a
-   * `namespace/queue`, or 0 if there is no override.
-   */
-  setWeightOverrides(weightOf: (queue: string, key: string) => number): void
-  /** Moves up to `limit` tasks from a wait list back to the ready lanes; returns how many. */
-  releaseHeld(waitList: string, limit: number, onlyLane?: number): number
-  /** Takes up to `limit` schedules whose next occurrence is due by `clockMs`. */
-  takeDueSchedules(limit: number, asOfMs?: number): ScheduleRecord[]
-  putBackSchedule(key: string): void
-  auditDue(isFull: boolean): void
-  rebuildDue(): void
-  countWaitLists(type: WaitListType): number
-  listParked(waitList: string): string[]
 
   // ---- Flushing changes to disk.
   takeChanges(): ChangeSet
@@ -324,8 +220,6 @@ export interface Machine {
   restoreHolder(task: TaskRecord): void
 
   meta(): ShardMeta
-  /** Compares the derived indexes with the records, and throws if they differ. Tests call this. */
-  checkInvariants(): void
 }
 
 /** Watches a replay of the log, to keep the records that it removes. It must change nothing. */
@@ -333,4 +227,19 @@ export interface MachineObserver {
   beforeCommand(command: Command): void
   beforeTaskRemoval(task: TaskRecord): void
   beforeScheduleRemoval(schedule: ScheduleRecord): void
+}
+
+/** Hears of the changes that concern the queues of due tasks. It cannot affect an outcome. */
+export interface QueueListener {
+  /** The two timers are the same object if the change has kept the task's timer. */
+  taskChanged(task: TaskRecord, timer: DueRow, wasTimer: DueRow, wasQueue: string): void
+  taskRemoved(key: string): void
+  /** A command that was meant to lease or end the task may have left it as it was. */
+  taskConsidered(key: string): void
+  /** A task with this ordering key has changed, so the next one may be free to start. */
+  orderChanged(orderingKey: string | undefined): void
+  /** The schedule has a new timer, or none. */
+  scheduleMoved(key: string): void
+  scheduleConsidered(key: string): void
+  clockRewound(): void
 }

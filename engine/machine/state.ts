@@ -24,18 +24,17 @@ import type { limits } from './limits.ts'
 import type {
   DueRow,
   MachineObserver,
+  QueueListener,
   RecordLoader,
   RecordReader,
   RevokedLease,
   StoredTaskPart,
 } from './machine.ts'
 import { measureChanged, measureCreated, type Measurement } from './effects/measurements.ts'
-import { type QueueState, registerOrder, wakeNext } from './dispatch/ordering-waits.ts'
-import { Order } from './dispatch/ordering-keys.ts'
+import { type OrderState, registerOrder } from './ordering/ordering-rules.ts'
+import { Order } from './ordering/ordering-keys.ts'
 import { estimateScheduleBytes, estimateTaskBytes, reservationBytes } from './store/record-sizes.ts'
 import { Overlay } from './store/overlay.ts'
-import { enqueueTask } from './dispatch/queue-assignment.ts'
-import { ReadyLanes } from './dispatch/ready.ts'
 import type {
   AttemptRecord,
   CancelMark,
@@ -62,7 +61,7 @@ export type Bounds = Record<
   number
 >
 
-export interface State extends QueueState {
+export interface State extends OrderState {
   appliedIndex: number
   appliedTerm: number
   nextNumber: number
@@ -82,8 +81,6 @@ export interface State extends QueueState {
   readonly counts: TaskCounts
   dueCounts: DueCounts
   readonly sessions: SessionTable
-  /** The keys of the schedules that are due. They have no priorities, so there is a single lane. */
-  readonly dueSchedules: ReadyLanes
   readonly bounds: Bounds
   /** The events of the last entry. They are not part of the stored state. */
   events: MachineEvent[]
@@ -91,6 +88,7 @@ export interface State extends QueueState {
   measurements: Measurement[]
   /** The list that receives the task transitions of the current entry, if the caller wants them. */
   transitions: TaskTransition[] | undefined
+  listener: QueueListener | undefined
   observer: MachineObserver | undefined
   loader: RecordLoader | undefined
   /**
@@ -112,6 +110,15 @@ export interface State extends QueueState {
   touched: string[]
   /** While timers are being loaded, this includes every task that a flush has written meanwhile. */
   flushedDuringLoad: Set<string> | undefined
+}
+
+type Reads = 'read' | 'readMemory' | 'isChanged' | 'inMemory'
+
+/** What the queues of due tasks see. They change only the timers that no command depends on. */
+export interface StateView extends Readonly<OrderState & Pick<State, 'sessions' | 'loader'>> {
+  readonly tasks: Pick<State['tasks'], Reads>
+  readonly schedules: Pick<State['schedules'], Reads>
+  readonly reservations: Pick<State['reservations'], Reads>
 }
 
 export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bounds): State {
@@ -169,13 +176,12 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     sessions,
     leases: new LeaseIndex(),
     timers,
-    ready: new ReadyLanes(),
     order: new Order(),
-    dueSchedules: new ReadyLanes(),
     bounds,
     events: [],
     measurements: [],
     transitions: undefined,
+    listener: undefined,
     observer: undefined,
     loader: undefined,
     atMs: 0,
@@ -241,21 +247,13 @@ export function changeTask(
   measureChanged(state, task, before)
   state.transitions?.push({ was: copy, task: { ...task } })
   if (tasks.hasEnded(task)) state.ended.push(task)
-  if (timer.kind !== 'FIRE') state.ready.forget(task.key)
-  // The new timer will enqueue the task again, perhaps in a more urgent lane.
-  else if (timer !== was) state.ready.leave(task.key)
-  // If the task was held back on a wait list, the change may have removed the reason. Requeue it,
-  // so that the leader decides again.
-  else if (state.ready.unpark(task.key)) enqueueTask(state.ready, task)
   if (timer !== was) {
     state.order.remove(was)
     setTimer(state, task, timer)
-  } else if (timer.kind === 'FIRE' && wasQueue !== task.definition.queue) {
-    // The timers of the task's former queue may have been left on disk (BACKLOG-4).
-    if (!state.ready.has(task.key)) state.timers.set(timer, task.definition.queue)
   }
-  wakeNext(state, wasOrder)
-  if (order !== wasOrder) wakeNext(state, order)
+  state.listener?.taskChanged(task, timer, was, wasQueue)
+  state.listener?.orderChanged(wasOrder)
+  if (order !== wasOrder) state.listener?.orderChanged(order)
 }
 
 /**
@@ -281,7 +279,7 @@ export function dropLease(state: State, task: TaskRecord): void {
   setTimer(state, task, state.tasks.afterChange(task))
   mixTask(state, task)
   noteWatchedChange(state, task.key)
-  wakeNext(state, tasks.qualifyOrderingKey(task))
+  state.listener?.orderChanged(tasks.qualifyOrderingKey(task))
 }
 
 /** Moves a lease's deadline. The task itself is unchanged, so it keeps its etag. */
@@ -437,8 +435,7 @@ export function withdrawTask(state: State, task: TaskRecord): void {
 }
 
 function eraseTask(state: State, task: TaskRecord): void {
-  // On a Raft follower, a stale timer may have enqueued the task after it ended.
-  state.ready.forget(task.key)
+  state.listener?.taskRemoved(task.key)
   state.timers.forgetRemoval(task.number)
   state.tasks.remove(task)
   state.taskCount -= 1
@@ -527,10 +524,10 @@ export function changeSchedule(
   const timer = state.schedules.afterChange(schedule)
   mixSchedule(state, schedule)
   emitScheduleChanged(state, schedule, { version, paused, isExhausted })
-  // If the timer is unchanged, a due schedule must stay in `dueSchedules`. Its timer has already
+  // If the timer is unchanged, a due schedule must stay queued. Its timer has already
   // fired, so nothing would queue it again.
   if (timer === was) return
-  state.dueSchedules.forget(schedule.key)
+  state.listener?.scheduleMoved(schedule.key)
   if (timer !== undefined) state.timers.set(timer)
 }
 
@@ -546,7 +543,7 @@ export function removeSchedule(state: State, schedule: ScheduleRecord): void {
   state.observer?.beforeScheduleRemoval(schedule)
   emitSchedule(state, schedule, 'SCHEDULE_DELETED')
   state.schedules.remove(schedule)
-  state.dueSchedules.forget(schedule.key)
+  state.listener?.scheduleMoved(schedule.key)
   mix(state.stateHash, schedule.number)
   mix(state.stateHash, 0)
 }

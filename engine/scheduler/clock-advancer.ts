@@ -147,8 +147,8 @@ export class ClockAdvancer {
   /** Returns how many tasks an advance to `clockMs` may remove, or undefined for no limit. */
   #chooseRemovalLimit(clockMs: number): number | undefined {
     const { replica } = this.#options
-    const { machine } = replica
-    if (clockMs < machine.nextRemovalMs() || machine.level < rulesSince.removalsArePaced) {
+    const { machine, due } = replica
+    if (clockMs < due.nextRemovalMs() || machine.level < rulesSince.removalsArePaced) {
       return undefined
     }
     const limit = Math.min(this.#removals.limit, removalsPerEntryMax)
@@ -171,8 +171,8 @@ export class ClockAdvancer {
    * they only become READY when the clock reaches their due time.
    */
   #nextDueMs(withRemovals: boolean): number | undefined {
-    const { machine } = this.#options.replica
-    const timerMs = machine.nextDueMs(withRemovals)
+    const { machine, due } = this.#options.replica
+    const timerMs = due.nextDueMs(withRemovals)
     if (this.#parkedDueMs <= machine.clockMs) return timerMs
     // A test clock may stand still, so that a later time would never come.
     const canWait = this.#options.clock.expect === undefined

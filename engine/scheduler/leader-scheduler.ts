@@ -10,7 +10,8 @@
 //   LEADER-1. The scheduler holds no durable state: it only proposes, and the machine decides.
 
 import { type NodeId, nodeOf } from '#base/brand'
-import type { Command, Machine } from '#machine'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import type { Command } from '#machine'
 import { Auditor } from '#engine/dispatch/pass/auditor'
 import { ClockAdvancer } from './clock-advancer.ts'
 import { GrantPlanner } from '#engine/dispatch/grant-planner'
@@ -59,7 +60,7 @@ export class LeaderScheduler {
   constructor(options: LeaderSchedulerOptions) {
     this.options = options
     const { clock, warn, schedules: cache, pauses, hosts, allowsOwedRuns } = options
-    const machine = (): Machine => options.replica.machine
+    const due = (): DueTasks => options.replica.due
     this.stalls = new StallWatch(options.passGapMsMax)
     this.advancer = new ClockAdvancer(options, this.stalls)
     this.grants = new GrantPlanner(options, {
@@ -72,7 +73,7 @@ export class LeaderScheduler {
       },
     })
     this.auditor = new Auditor(this.grants, options)
-    this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns, pauses })
+    this.schedules = new ScheduleDriver({ due, clock, cache, warn, allowsOwedRuns, pauses })
     options.replica.listen({
       applied: (_entry, summary) => {
         if (!this.leading) return
@@ -136,7 +137,7 @@ export class LeaderScheduler {
     const nowMs = clocks.approvedMs(handle.voters.map(nodeOf))
     if (nowMs === undefined) return
     this.grants.offerToWorkers(nowMs)
-    if (work.hasCalls && replica.machine.readyCount === 0) this.runPass()
+    if (work.hasCalls && replica.due.readyCount === 0) this.runPass()
   }
 
   /** Plans and proposes the next entry. It is cheap when there is nothing to do. */
@@ -212,7 +213,7 @@ export class LeaderScheduler {
 
   private planDue(asOfMs: number, startedMs: number): WorkPlan | undefined {
     const { replica, work, clusterLevel, pauses, clock, wakeAt } = this.options
-    const putAsideMs = replica.machine.collectPutAside(putAsidePerPassMax, asOfMs)
+    const putAsideMs = replica.due.collectPutAside(putAsidePerPassMax, asOfMs)
     if (putAsideMs !== undefined) wakeAt(clock.wallMs() + putAsideMs - asOfMs)
     const grants = this.grants.planLocal(asOfMs, startedMs)
     const occurrences = pauses.stopsSchedules ? undefined : this.planOccurrences(asOfMs, startedMs)
@@ -281,7 +282,7 @@ export class LeaderScheduler {
     if (!this.active) {
       // No task may be read while a snapshot is being installed.
       const isInstalling = handle.appliedMeta() === undefined
-      return hosts.sweepAsFollower(isInstalling ? undefined : replica.machine, session)
+      return hosts.sweepAsFollower(isInstalling ? undefined : replica.due, session)
     }
     if (session.hasIdleLease(replica.machine)) this.reconcile = true
     this.runPass()

@@ -120,7 +120,7 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     if (this.replica.rows.isCold) await this.loadForRead(request)
     await this.gate.prepareRead(request, timeoutMs)
     if (request.wait !== undefined) await this.waits.waitUntil(request.wait)
-    const { machine } = this.replica
+    const { machine, due } = this.replica
     const tasks = readTaskViews(machine, request.tasks, request.dedupeKeys)
     const areReserved = request.dedupeKeys?.map((key) => machine.readReservation(key) !== undefined)
     const describe = request.explains === true ? explainWaitReason : findWaitReason
@@ -131,7 +131,7 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
       schedules: request.schedules.map((key) => machine.readSchedule(key)),
       clockMs: machine.clockMs,
       ...(this.handle.isLeader
-        ? { holds: tasks.map((task) => task && describe(machine, task, this.reasons)) }
+        ? { holds: tasks.map((task) => task && describe(due, task, this.reasons)) }
         : {}),
     }
   }

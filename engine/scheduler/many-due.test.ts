@@ -14,7 +14,7 @@ const taskCount = 10_000
 test('a burst without a free slot is collected, and costs no entries', async (t) => {
   const shard = await startSoloShard(t)
   const { clock, replica, proposer, handle, core } = shard
-  const { machine } = replica
+  const { due } = replica
   const definition = { ...anyDefinition, fireAtMs: clock.wallMs() + 100 }
   const creations = Array.from({ length: taskCount }, (_, i) =>
     commandToFields({ type: 'CreateTask', key: `default/${i}`, definition, requestHash: 0 }),
@@ -54,13 +54,13 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
     scheduler.runPass()
     await until(() => scheduler.isSettled)
   }
-  assert.equal(machine.readyCount + machine.uncollectedCount(), taskCount)
+  assert.equal(due.readyCount + due.uncollectedCount(), taskCount)
   const turns = 3 + (clock.monotonicMs() - beganMs) / 25
-  assert.ok(machine.readyCount <= 500 * turns, `${machine.readyCount} in ${turns} turns`)
+  assert.ok(due.readyCount <= 500 * turns, `${due.readyCount} in ${turns} turns`)
   await until(() => {
     if (isWoken) scheduler.runPass()
     isWoken = false
-    return machine.readyCount === taskCount && scheduler.isSettled
+    return due.readyCount === taskCount && scheduler.isSettled
   })
   assert.ok(core.lastIndex - before <= 2, `${core.lastIndex - before} entries`)
 })

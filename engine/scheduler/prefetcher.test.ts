@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { MemoryRecords } from '#engine/machine/testing/memory-records'
 import { anyDefinition } from '#engine/machine/testing/plain-definition'
@@ -57,11 +58,12 @@ class CountingClock extends FrozenClock {
 async function beforeMidnight(stored: readonly Command[], bytesMax = Infinity, isLeader = true) {
   const records = new MemoryRecords()
   const machine = createMachine({ records, meta: emptyShardMeta })
+  const due = new DueTasks(machine)
   const clock = new CountingClock()
   clock.wall = dueMs - 30_000
   const apply = (...commands: Command[]): void => {
     machine.apply({ index: machine.appliedIndex + 1, term: 1 }, { atMs: clock.wall, commands })
-    machine.checkInvariants()
+    due.checkInvariants()
   }
   const flush = (): void => {
     records.write(machine.takeChanges())
@@ -77,7 +79,7 @@ async function beforeMidnight(stored: readonly Command[], bytesMax = Infinity, i
     clock,
     bytesMax,
     steps: preparedStepsOf(cache),
-    shards: () => [{ machine, isLeader }],
+    shards: () => [{ machine, due, isLeader }],
     background: new BackgroundScheduler(clock, assert.ifError),
   })
   const round = async (): Promise<void> => {
@@ -86,14 +88,14 @@ async function beforeMidnight(stored: readonly Command[], bytesMax = Infinity, i
   }
   await round()
   const parts = { clock, cache, allowsOwedRuns: () => true, warn: () => {} }
-  const driver = new ScheduleDriver({ machine: () => machine, ...parts })
+  const driver = new ScheduleDriver({ due: () => due, ...parts })
   const dueAt = (clockMs: number) => {
     apply({ type: 'AdvanceClock', clockMs, sparesSessions: false })
-    machine.collectDue(Infinity)
+    due.collectDue(Infinity)
     apply(...driver.plan(clockMs).commands.map(commandFromFields))
     flush()
-    machine.collectDue(Infinity)
-    return machine.takeReady(Infinity)
+    due.collectDue(Infinity)
+    return due.takeReady(Infinity)
   }
   return { records, machine, cache, prefetcher, apply, flush, round, dueAt, clock }
 }

@@ -7,6 +7,7 @@
 //       Records that were not pinned are read when they are due.
 
 import type { Clock } from '#base/clock'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { loadLimits } from '#engine/kernel/load/load-limits'
 import type { RowCache } from '#engine/shard/row-cache'
@@ -29,13 +30,14 @@ export const prefetchLimits = {
 
 export interface PrefetchedShard {
   readonly machine: Machine
+  readonly due: DueTasks
   readonly rows?: RowCache
   readonly isLeader: boolean
 }
 
 /** Learns what has been read ahead (upcoming-hosts.ts). */
 export interface PrefetchObserver {
-  add(machine: Machine, timer: DueRow): void
+  add(due: DueTasks, timer: DueRow): void
   endRound(led: ReadonlySet<Machine>, nowMs: number): void
 }
 
@@ -112,7 +114,7 @@ export class Prefetcher implements BackgroundJob {
     const [nowMs, endMs] = [clock.wallMs(), clock.monotonicMs() + loadLimits.sliceMs]
     let timersLeft: number = prefetchLimits.sliceTimersMax
     let roomBytes = bytesMax - this.pinnedBytes
-    for (const { machine, rows, isLeader } of shards()) {
+    for (const { machine, due, rows, isLeader } of shards()) {
       const progress = this.progress.get(machine)
       if (!isLeader || progress === undefined) continue
       let loadedCount = progress.loading.length
@@ -132,7 +134,7 @@ export class Prefetcher implements BackgroundJob {
         const schedule = machine.ahead.pin(timer, this.round)
         roomBytes -= machine.ahead.pinnedBytes()
         if (schedule !== undefined) steps.prepare(schedule)
-        this.options.observer?.add(machine, timer)
+        this.options.observer?.add(due, timer)
       }
     }
     return false

@@ -3,6 +3,7 @@
 
 import { defined } from '#base/assert'
 import type { Clock } from '#base/clock'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { RetentionCounts } from '#engine/catalog/retention-counts'
 import { findDeadLetters } from '#engine/shard/query/dead-letters'
 import { DueCounter } from '#engine/shard/query/due-counter'
@@ -173,14 +174,14 @@ export class ShardQueries {
     const source = this.#source
     await this.#dueCounter.catchUp(source)
     const rates = this.#replica.rates.readRates(namespace, queue, this.#options.clock.wallMs())
-    return computeShardQueueStats(source.machine, request, { rates, reasons: this.#reasons })
+    return computeShardQueueStats(source.due, request, { rates, reasons: this.#reasons })
   }
 
   /** Counts the due tasks by `namespace/queue`, and those that are held back by reason. */
   async dueNow(waitMs: number): Promise<DueNow> {
     const source = this.#source
     const isWhole = await this.#dueCounter.catchUpWithin(source, waitMs)
-    const held = countParkedByReason(source.machine, this.#reasons)
+    const held = countParkedByReason(source.due, this.#reasons)
     return { queues: source.machine.dueCounts.readAll(), isWhole, held }
   }
 
@@ -266,9 +267,9 @@ export class ShardQueries {
     return { ...found, tasks, clockMs: machine.clockMs }
   }
 
-  get #source(): TaskSource {
-    const { machine, rows } = this.#replica
-    return { group: this.#handle.id, store: this.#options.store, machine, rows }
+  get #source(): TaskSource & { readonly due: DueTasks } {
+    const { machine, due, rows } = this.#replica
+    return { group: this.#handle.id, store: this.#options.store, machine, due, rows }
   }
 
   readonly #awaitWritten = (isFirst: boolean): Promise<void> =>

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { MemoryRecords } from '#engine/machine/testing/memory-records'
 import { anyDefinition } from '#engine/machine/testing/plain-definition'
@@ -30,6 +31,7 @@ const createCrowd = (length: number) => Array.from({ length }, (_, at) => task(`
 
 function setUp(stored: readonly Command[], idleConnectionsMax = 10_000) {
   const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
+  const due = new DueTasks(machine)
   const clock = new FrozenClock()
   clock.wall = dueMs - 40_000
   const apply = (...commands: Command[]): void => {
@@ -51,7 +53,7 @@ function setUp(stored: readonly Command[], idleConnectionsMax = 10_000) {
     observer,
     bytesMax: Infinity,
     steps: preparedStepsOf(new ScheduleCache(plainSources)),
-    shards: () => [{ machine, isLeader: true }],
+    shards: () => [{ machine, due, isLeader: true }],
     background: new BackgroundScheduler(clock, assert.ifError),
   })
   /** Runs a round so many seconds before the peak, and returns the URLs that it connects to. */
@@ -60,7 +62,7 @@ function setUp(stored: readonly Command[], idleConnectionsMax = 10_000) {
     await prefetcher.run()
     return urls.splice(0)
   }
-  return { machine, observer, apply, runRound }
+  return { machine, due, observer, apply, runRound }
 }
 
 test('a node connects once to each host of a peak, and no sooner than it must', async () => {
@@ -111,15 +113,15 @@ test("beyond the budget, a host's tasks start together where they have no order 
     [3, 'a-1 b-1 c-1 a-2 b-2 c-2 a-later a-low'],
     [2, 'a-1 a-2 b-1 b-2 c-1 c-2 a-later a-low'],
   ] as const) {
-    const { machine, observer, apply, runRound } = setUp(tasks, budget)
+    const { due, observer, apply, runRound } = setUp(tasks, budget)
     await runRound(10)
     apply({ type: 'AdvanceClock', clockMs: dueMs + 1, sparesSessions: false })
-    machine.collectDue(Infinity)
+    due.collectDue(Infinity)
     const started: string[] = []
-    for (let [next] = machine.takeReady(1); next; [next] = machine.takeReady(1)) {
+    for (let [next] = due.takeReady(1); next; [next] = due.takeReady(1)) {
       started.push(idOf(next.key))
       observer.noteStart(next)
-      machine.checkInvariants()
+      due.checkInvariants()
     }
     assert.equal(started.join(' '), expected)
   }

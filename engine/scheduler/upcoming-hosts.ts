@@ -6,6 +6,7 @@
 //   REUSE-7. To join others of its host, a task passes only tasks with its own due time, priority
 //       and fairness key.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { ActivePauses } from '#engine/catalog/active-pauses'
 import type { ExpectedWebhook } from '#engine/delivery/attempt'
 import type { HostConnections } from '#engine/delivery/host-connections'
@@ -38,7 +39,7 @@ interface Options {
 }
 
 interface UpcomingTask {
-  readonly machine: Machine
+  readonly due: DueTasks
   readonly timer: DueRow
   /** This is the key of the task, or of the run that the timer's schedule will create. */
   readonly key: string
@@ -60,8 +61,8 @@ export class UpcomingHosts {
   }
 
   /** Records a timer whose record has just been pinned. */
-  add(machine: Machine, timer: DueRow): void {
-    const definition = readDefinition(machine, timer)
+  add(due: DueTasks, timer: DueRow): void {
+    const definition = readDefinition(due.machine, timer)
     // Other tasks neither take an aged connection nor wait for a busy one (REUSE-1).
     if (definition?.guarantee !== 'AT_LEAST_ONCE' || definition.retry.maxAttempts === 1) return
     const name = hostOfTask({ key: timer.key, definition })
@@ -70,7 +71,7 @@ export class UpcomingHosts {
     this.#hosts.set(name, host)
     if (host.tasks.length >= tasksPerHostMax) return
     const key = timer.kind === 'FIRE' ? timer.key : occurrenceKey(timer.key, timer.dueMs)
-    host.tasks.push({ machine, timer, key })
+    host.tasks.push({ due, timer, key })
   }
 
   /** Runs after each round of the prefetcher. `led` holds the shards that this node leads. */
@@ -78,7 +79,7 @@ export class UpcomingHosts {
     const fromMs = nowMs - prefetchLimits.pinnedRoundsMax * prefetchLimits.roundMs
     for (const host of this.#hosts.values()) {
       host.tasks = host.tasks.filter(
-        ({ machine, timer }) => led.has(machine) && timer.dueMs > fromMs,
+        ({ due, timer }) => led.has(due.machine) && timer.dueMs > fromMs,
       )
       if (host.tasks.length === 0) this.#hosts.delete(host.name)
     }
@@ -91,8 +92,8 @@ export class UpcomingHosts {
     if (!host?.tasks.some(({ key }) => key === task.key)) return
     // If more attempts waited for the connection, the pool would open another.
     let room = this.#isOverBudget ? reuseLimits.waitsMax - 1 : 0
-    host.tasks = host.tasks.filter(({ machine, key }) => {
-      const hasMoved = room > 0 && machine.moveReadyToFront(key)
+    host.tasks = host.tasks.filter(({ due, key }) => {
+      const hasMoved = room > 0 && due.moveReadyToFront(key)
       if (hasMoved) room -= 1
       return !hasMoved && key !== task.key
     })
@@ -135,8 +136,8 @@ export class UpcomingHosts {
   /** Reads the records again, since they may have been cancelled or changed (REUSE-6). */
   #findWebhook({ name, tasks }: Host, second: number): ExpectedWebhook | undefined {
     const { pauses, targets, connections } = this.#options
-    for (const { machine, timer, key } of tasks) {
-      const definition = toSecond(timer) === second ? readDefinition(machine, timer) : undefined
+    for (const { due, timer, key } of tasks) {
+      const definition = toSecond(timer) === second ? readDefinition(due.machine, timer) : undefined
       if (definition === undefined || hostOfTask({ key, definition }) !== name) continue
       const { queue, extra, spec, attemptTimeoutMs: timeoutMs } = definition
       if (pauses.pausedScopeOf(key, queue, extra?.concurrencyKey) !== undefined) continue

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { createPrng } from '#base/prng'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
@@ -29,6 +30,10 @@ class Shard {
 
   get machine(): DrivenReplica['replica']['machine'] {
     return this.driven.replica.machine
+  }
+
+  get due(): DueTasks {
+    return this.driven.replica.due
   }
 
   async apply(commands: readonly Command[], afterMs = 1): Promise<void> {
@@ -60,7 +65,7 @@ class Shard {
     const { replica, fatal } = this.driven
     await replica.loadAhead()
     while (replica.isLoading) await setImmediate()
-    replica.machine.collectDue(Infinity)
+    replica.due.collectDue(Infinity)
     for (let step = replica.pageOnce(); step !== undefined; step = replica.pageOnce()) await step
     assert.deepEqual(fatal, [])
   }
@@ -71,7 +76,7 @@ class Shard {
     const order: string[] = []
     for (let idleCount = 0; idleCount < 3; idleCount += 1) {
       await this.settle()
-      const keys = this.machine.takeReady(4).map(({ key }) => key)
+      const keys = this.due.takeReady(4).map(({ key }) => key)
       if (keys.length > 0) idleCount = 0
       else await this.driven.replica.flush()
       order.push(...keys)
@@ -117,8 +122,8 @@ test("a queue's peak does not hide the next task of another, also after a restar
   const [other] = await shard.create('other', 1, () => ({ queue: 'mail', fireAtMs: fireAtMs + 1 }))
   for (let run = 0; run < 2; run += 1) {
     await shard.driven.replica.loadAhead()
-    shard.machine.collectDue(10, fireAtMs + 1)
-    const taken = shard.machine.takeReady(3, fireAtMs + 1).map(({ key }) => key)
+    shard.due.collectDue(10, fireAtMs + 1)
+    const taken = shard.due.takeReady(3, fireAtMs + 1).map(({ key }) => key)
     assert.deepEqual(taken, [peak[0], other, peak[1]])
     await shard.driven.replica.flush()
     await shard.driven.restart()
@@ -274,6 +279,6 @@ test('no task is stranded by changes, crashes, snapshots and changes of leader',
     // Only the tasks behind an attempt or a retry with their ordering key are left.
     await shard.apply(keys.map(cancel), 0)
     await driven.replica.flush()
-    assert.equal(shard.machine.paging.countDue(), 0, `seed ${seed}`)
+    assert.equal(shard.due.countDue(), 0, `seed ${seed}`)
   }
 })

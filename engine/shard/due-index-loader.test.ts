@@ -67,9 +67,9 @@ test('every task is found when it is due, once, never before', async (t) => {
       // Loading goes on while entries are applied: nobody waits for it here.
       driven.startBackgroundWork()
       await driven.follow(log)
-      const { machine } = driven.replica
-      machine.collectDue(10_000)
-      for (const { key } of machine.takeReady(10_000)) {
+      const { machine, due } = driven.replica
+      due.collectDue(10_000)
+      for (const { key } of due.takeReady(10_000)) {
         assert.ok(!found.has(key), `${key} is handed out once`)
         found.set(key, machine.clockMs)
         assert.ok((dueMs.get(key) ?? Infinity) <= machine.clockMs, `${key} is not early`)
@@ -97,8 +97,8 @@ test('windows follow each other without a gap', async (t) => {
     advance(fixture, 20_000)
     driven.startBackgroundWork()
     await driven.follow(log)
-    driven.replica.machine.collectDue(10_000)
-    for (const { key } of driven.replica.machine.takeReady(10_000)) found.add(key)
+    driven.replica.due.collectDue(10_000)
+    for (const { key } of driven.replica.due.takeReady(10_000)) found.add(key)
   }
   const missing = [...dueMs.keys()].filter((key) => !found.has(key))
   assert.deepEqual(missing, [])
@@ -113,17 +113,17 @@ test('after a restart what is far away stays on disk; what comes near is loaded'
   await driven.follow(log)
   await driven.replica.flush()
   await driven.restart()
-  const { machine } = driven.replica
-  while (machine.nextDueMs() === undefined) await new Promise((resolve) => setImmediate(resolve))
+  const { machine, due } = driven.replica
+  while (due.nextDueMs() === undefined) await new Promise((resolve) => setImmediate(resolve))
   const endMs = clock.wallMs() + windowAheadMs + windowStepMs
   assert.ok(machine.loadedUntilMs <= endMs, 'not more than the window')
-  assert.equal(machine.nextDueMs(), clock.wallMs() + 30_000)
+  assert.equal(due.nextDueMs(), clock.wallMs() + 30_000)
   // A jump of many days needs rows that are not loaded. Applying waits for them and then resumes.
   advance(fixture, 50 * dayMs)
   await driven.follow(log)
   assert.ok(driven.replica.machine.loadedUntilMs > clock.wallMs())
-  driven.replica.machine.collectDue(1_000)
-  assert.equal(driven.replica.machine.takeReady(1_000).length, 51)
+  driven.replica.due.collectDue(1_000)
+  assert.equal(driven.replica.due.takeReady(1_000).length, 51)
   assert.deepEqual(driven.fatal, [])
 })
 
@@ -144,7 +144,7 @@ async function restartWithJobs(t: TestContext, level: number, many: number, last
   await driven.restart()
   advance(fixture, 1)
   await driven.follow(log)
-  return driven.replica.machine
+  return driven.replica.due
 }
 
 test('an urgent job is read before a backlog, and an urgent backlog hides no job', async (t) => {
@@ -152,22 +152,22 @@ test('an urgent job is read before a backlog, and an urgent backlog hides no job
     [0, 5, 0],
     [5, 0, 4],
   ] as const) {
-    const machine = await restartWithJobs(t, shardsSince.jobLanes, many, last)
-    machine.collectDue(10)
-    assert.equal(machine.takeWork(10)[position]?.key, 'default/100')
+    const due = await restartWithJobs(t, shardsSince.jobLanes, many, last)
+    due.collectDue(10)
+    assert.equal(due.takeWork(10)[position]?.key, 'default/100')
   }
 })
 
 test('while a rollback is possible, all jobs are stored in the lane that 0.9.0 knows', async (t) => {
-  const machine = await restartWithJobs(t, shardsSince.jobLanes - 1, 3, 5)
-  machine.collectDue(200)
-  assert.equal(machine.laneSize(workLane, ''), 101)
-  assert.equal(machine.takeWork(200).length, 101)
+  const due = await restartWithJobs(t, shardsSince.jobLanes - 1, 3, 5)
+  due.collectDue(200)
+  assert.equal(due.lanes.laneSize(workLane, ''), 101)
+  assert.equal(due.takeWork(200).length, 101)
 })
 
 async function noteOldBacklog(driven: DrivenReplica): Promise<OldBacklog | undefined> {
   const { store, replica, clock } = driven
-  replica.machine.collectDue(Infinity)
+  replica.due.collectDue(Infinity)
   await new DueCounter(clock).catchUp({ store, group: soloRaftGroup, machine: replica.machine })
   await replica.flush()
   return replica.durable.oldBacklog
@@ -209,8 +209,8 @@ test('WHEEL-9: a start serves other queues while an old backlog loads', async (t
     advance(fixture, 10_000)
   }
   const takeAll = (): string[] => {
-    driven.replica.machine.collectDue(10)
-    return driven.replica.machine.takeWork(10).map(({ key }) => key.slice('default/'.length))
+    driven.replica.due.collectDue(10)
+    return driven.replica.due.takeWork(10).map(({ key }) => key.slice('default/'.length))
   }
   driven.backlogBudget = { ...driven.backlogBudget, oldTasksMin: 4 }
   const earlyMs = [clock.wallMs(), clock.wallMs() + 10_000]
@@ -230,7 +230,7 @@ test('WHEEL-9: a start serves other queues while an old backlog loads', async (t
   await until(() => !driven.replica.isSorting)
   assert.equal(driven.replica.findOldBacklog()?.untilMs, untilMs)
   assert.deepEqual(takeAll(), ['ordered', 'older', 'old', 'new'])
-  driven.replica.machine.checkInvariants()
+  driven.replica.due.checkInvariants()
 })
 
 test('WHEEL-9: an old backlog ends before a postponed removal', async (t) => {
@@ -252,7 +252,7 @@ test('WHEEL-9: an old backlog ends before a postponed removal', async (t) => {
   await driven.follow(log)
   assert.equal(driven.replica.machine.taskCount, 1)
   const previous = { untilMs: nowMs + 9_000, queues: [], earlyMs: [] }
-  const backlog = findOldBacklog(driven.replica.machine, { previous, nowMs, tasksMin: 0 })
+  const backlog = findOldBacklog(driven.replica.due, { previous, nowMs, tasksMin: 0 })
   assert.ok(backlog !== undefined && backlog.untilMs < previous.untilMs)
 })
 

@@ -5,6 +5,7 @@
 // the shard serves its other queues.
 
 import type { Clock } from '#base/clock'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import {
   type CommandBatch,
   type DueRow,
@@ -37,6 +38,7 @@ const removalKinds: readonly RemovalKind[] = ['RETENTION', 'RESERVATION']
 type ScanRange = Parameters<ReadView['scan']>[0]
 
 interface LoaderSource extends TaskSource {
+  readonly due: DueTasks
   readonly removalsMax: () => number
   readonly clock: Clock
 }
@@ -122,9 +124,8 @@ export class DueIndexLoader {
 
   /** Loads the timers of a backlog. Those that were set since `beginBacklog` are in memory. */
   async loadBacklog(backlog: OldBacklog, nextSlice: () => Promise<void>): Promise<void> {
-    const { store, group, machine } = this.source
-    const { paging } = machine
-    const { timers } = paging
+    const { store, group, machine, due } = this.source
+    const { timers } = machine.paging
     await this.loading
     if (this.closed) return
     const range = keys.dueRange(group, { fromMs: 0, untilMs: backlog.untilMs })
@@ -134,7 +135,7 @@ export class DueIndexLoader {
     const only = backlog === this.skipped ? undefined : new Set(backlog.queues.map(queueOfPart))
     const add: Machine['addLoaded'] = (rows, queueIds) => {
       for (const row of rows) {
-        if (earlyMs.has(row.dueMs) || (row.kind === 'FIRE' && paging.isQueued(row.key))) continue
+        if (earlyMs.has(row.dueMs) || (row.kind === 'FIRE' && due.lanes.has(row.key))) continue
         const queueId = row.extra?.queue ?? queueIds?.get(row.number)
         if (!only || only.has(qualifyQueue(row.key, queueId ?? ''))) timers.loadOld(row, queueId)
       }

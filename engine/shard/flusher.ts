@@ -7,6 +7,7 @@
 
 import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { Machine, RecordChange } from '#machine'
 import type { Membership, SnapshotMeta } from '#raft/core'
@@ -31,6 +32,7 @@ interface Replica {
   readonly handle: RaftGroupHandle | undefined
   readonly appliedTerm: Term
   readonly machine: Machine
+  readonly due: DueTasks
   readonly rows: RowCache
   readonly events: EventLog
   findOldBacklog(): StoredMeta['oldBacklog']
@@ -157,13 +159,13 @@ export class Flusher {
   async #flushNow(handle: RaftGroupHandle, onDurable: () => void): Promise<void> {
     const turn = this.#options.flushScheduler.begin()
     if (turn !== undefined) await turn
-    const machine = this.#replica.machine
+    const { machine, due } = this.#replica
     const flush = await this.#encodeFlush(handle).finally(() => this.#options.flushScheduler.end())
     if (flush === undefined) return
     const { batch, stored, applied, changes } = flush
     // A timer is recognized as stale only while its record is in memory, which ends with this
     // flush. Without this pass a follower would keep a timer for every task that ever ran.
-    while (!handle.isLeader && machine.collectDue(collectPerTurnMax) === collectPerTurnMax) {
+    while (!handle.isLeader && due.collectDue(collectPerTurnMax) === collectPerTurnMax) {
       await this.#nextSlice()
     }
     await this.#options.store.write(batch)

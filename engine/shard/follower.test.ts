@@ -29,32 +29,32 @@ async function openFollower(t: TestContext, count: number) {
   ])
   const grant = (granted: string[]): Promise<void> =>
     apply([{ type: 'GrantLeases', sessionId: 1, start: true, keys: granted }])
-  return { driven, machine: driven.replica.machine, keys, grant, dueMs }
+  return { driven, due: driven.replica.due, keys, grant, dueMs }
 }
 
 test('LANES-1: a replica fills its lanes only while it leads, and misses no task', async (t) => {
-  const { driven, machine, keys, grant } = await openFollower(t, 900)
+  const { driven, due, keys, grant } = await openFollower(t, 900)
   await grant(keys.slice(0, 100))
-  assert.equal(machine.readyCount, 0)
+  assert.equal(due.readyCount, 0)
   driven.isLeader = true
   await grant([])
-  assert.equal(machine.readyCount, 400)
+  assert.equal(due.readyCount, 400)
   driven.isLeader = false
   await grant(keys.slice(100, 200))
-  assert.equal(machine.readyCount, 300)
+  assert.equal(due.readyCount, 300)
   driven.isLeader = true
   await grant([])
   assert.deepEqual(
-    machine.takeReady(900).map(({ key }) => key),
+    due.takeReady(900).map(({ key }) => key),
     keys.slice(200),
   )
 })
 
 test('LANES-1: a flush drops the timers of started tasks, also behind one that waits', async (t) => {
-  const { driven, machine, keys, grant } = await openFollower(t, 4_500)
+  const { driven, due, keys, grant } = await openFollower(t, 4_500)
   await grant(keys.slice(1))
   await driven.replica.flush()
-  assert.deepEqual([machine.readyCount, machine.collectDue(Infinity)], [1, 0])
+  assert.deepEqual([due.readyCount, due.collectDue(Infinity)], [1, 0])
   await driven.replica.stop()
 })
 

@@ -3,6 +3,7 @@
 // of the replicated state, and needs no feature level: an older build ignores the field, and leaves
 // it out as soon as it changes any row.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { DueCounts, Machine, OldBacklog } from '#machine'
 
 /** A queue whose tasks start within this time has no backlog, and does not wait after a start. */
@@ -11,8 +12,8 @@ const ageMsMin = 5_000
 export const earlyTimesMax = 512
 
 /** Returns whether the shard has so many due tasks that a start should not wait for them. */
-export function hasLargeBacklog({ paging }: Machine, tasksMin: number): boolean {
-  return paging.timers.isLoadingBacklog || paging.countDue() >= tasksMin
+export function hasLargeBacklog(due: DueTasks, tasksMin: number): boolean {
+  return due.machine.paging.timers.isLoadingBacklog || due.countDue() >= tasksMin
 }
 
 interface Circumstances {
@@ -24,13 +25,14 @@ interface Circumstances {
 
 /** The answer may be stored only with the changes that a flush takes in the same turn. */
 export function findOldBacklog(
-  machine: Machine,
+  due: DueTasks,
   { previous, nowMs, tasksMin }: Circumstances,
 ): OldBacklog | undefined {
-  const { dueCounts, paging } = machine
+  const { machine } = due
+  const { dueCounts } = machine
   // After a start, the due tasks of a follower are still in its wheel.
-  const isUncollected = previous !== undefined && paging.countListed() >= tasksMin
-  if (!isUncollected && !hasLargeBacklog(machine, tasksMin)) return undefined
+  const isUncollected = previous !== undefined && due.countListed() >= tasksMin
+  if (!isUncollected && !hasLargeBacklog(due, tasksMin)) return undefined
   // Only complete counts show which queues have old tasks. Until then, the last answer holds.
   if (dueCounts.untilMs === 0 || dueCounts.changedInScan !== undefined) {
     return previous && exemptNeededTimers(machine, previous)

@@ -66,8 +66,8 @@ test('a replica that crashes at any moment comes back to the same state', async 
       assert.equal(other.replica.appliedIndex, other.replica.durable.shard.appliedIndex)
     }
     await other.follow(log)
-    leader.replica.machine.checkInvariants()
-    other.replica.machine.checkInvariants()
+    leader.replica.due.checkInvariants()
+    other.replica.due.checkInvariants()
     await assertSame(leader, other, `seed ${seed}`)
     assert.ok(crashes > 0)
   }
@@ -91,7 +91,7 @@ test('a snapshot at any moment makes the follower what the leader was', async (t
       other.startBackgroundWork()
       assert.ok(await other.install(leader))
       assert.equal(other.stateHash, leader.stateHash, `seed ${seed}, snapshot at ${log.length}`)
-      other.replica.machine.checkInvariants()
+      other.replica.due.checkInvariants()
       await assertSame(leader, other, `seed ${seed}, installed at ${log.length}`)
       if (oneIn(prng, 2)) await other.restart()
     }

@@ -9,6 +9,7 @@ import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { estimateProgress, type TransferProgress } from '#base/transfer-progress'
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import {
   type CommandBatch,
@@ -99,6 +100,8 @@ export class ShardReplica implements StateMachine {
    */
   ledTerm: Term | undefined
   private current!: Machine
+  /** The machine's queues of due tasks. A snapshot replaces both. */
+  due!: DueTasks
   private rowCache!: RowCache
   private entryLoader!: EntryLoader
   window!: DueIndexLoader
@@ -188,6 +191,7 @@ export class ShardReplica implements StateMachine {
     const bounds = { cleanTasksMax: this.backlogBudget().cachedTasksMax }
     this.rowCache = new RowCache({ store, group, meta: this.durable.shard, onArrival, bounds })
     this.current = this.rowCache.machine
+    this.due = new DueTasks(this.rowCache.machine)
     this.entryLoader = new EntryLoader(this.rowCache, this.entries, this.resumeSoon)
     this.entries.onEncoded = (batch) => this.entryLoader.anticipate(batch)
     for await (const page of this.store.scan(keys.leaseRange(this.group))) {
@@ -203,8 +207,8 @@ export class ShardReplica implements StateMachine {
     if (appliedIndex > 0) this.stateHashes.note(appliedIndex, this.current.stateHash)
     this.eventLog = await EventLog.open(this.store, this.group, appliedIndex)
     const removalsMax = (): number => this.backlogBudget().removalsMax
-    const { machine, clock } = this
-    this.window = new DueIndexLoader({ store, group, machine, clock, removalsMax })
+    const { machine, due, clock } = this
+    this.window = new DueIndexLoader({ store, group, machine, due, clock, removalsMax })
     const { oldBacklog } = this.durable
     if (oldBacklog !== undefined) this.window.skipBacklog(oldBacklog)
     const loading = this.loadAhead()
@@ -300,7 +304,7 @@ export class ShardReplica implements StateMachine {
       this.rates.note(summary)
       for (const listener of this.listeners) listener.applied?.(entry, summary, events)
       this.term = entry.term
-      if (this.handle?.isLeader === true) this.current.collectDue(collectPerEntryMax)
+      if (this.handle?.isLeader === true) this.due.collectDue(collectPerEntryMax)
       taken += 1
     }
     const touched = this.current.takeTouched()
@@ -332,11 +336,11 @@ export class ShardReplica implements StateMachine {
   }
 
   get hasLargeBacklog(): boolean {
-    return hasLargeBacklog(this.current, this.backlogBudget().oldTasksMin)
+    return hasLargeBacklog(this.due, this.backlogBudget().oldTasksMin)
   }
 
   findOldBacklog(): OldBacklog | undefined {
-    return findOldBacklog(this.current, {
+    return findOldBacklog(this.due, {
       previous: this.durable.oldBacklog,
       nowMs: this.clock.wallMs(),
       tasksMin: this.backlogBudget().oldTasksMin,
@@ -351,7 +355,7 @@ export class ShardReplica implements StateMachine {
 
   /** Whether many due tasks have yet to be loaded, or to reach their lines. */
   get isSorting(): boolean {
-    const count = this.current.uncollectedCount() + this.current.countUnreadJobs()
+    const count = this.due.uncollectedCount() + this.due.countUnreadJobs()
     return (
       isLoadingTimers(this.current) ||
       (this.handle?.isLeader === true && count > collectPerEntryMax)

@@ -91,11 +91,11 @@ test('READ-3: reads that race with flushes and snapshots never change what a rep
 
 test('a lane waits for its first record, and keeps its order', async () => {
   const { store, clock, driven } = await openWithTasks(300, 0)
-  const { machine } = driven.replica
-  machine.collectDue(Infinity, clock.wallMs())
+  const { due } = driven.replica
+  due.collectDue(Infinity, clock.wallMs())
   const taken: string[] = []
   for (let turn = 0; turn < 20; turn += 1) {
-    taken.push(...machine.takeReady(100, clock.wallMs()).map(({ key }) => key))
+    taken.push(...due.takeReady(100, clock.wallMs()).map(({ key }) => key))
     await setImmediate()
   }
   assert.deepEqual([taken, store.blockingCount], [listKeys(300), 0])

@@ -15,7 +15,7 @@ import type { RaftGroupId } from '#base/brand'
 import {
   createMachine,
   type DueRow,
-  type Machine,
+  type OwnedMachine,
   occurrenceKey,
   type RecordChange,
   type RecordLoader,
@@ -57,7 +57,7 @@ export interface RowCacheOptions {
 
 export class RowCache implements RecordLoader {
   /** The state machine that reads through this cache. */
-  readonly machine: Machine
+  readonly machine: OwnedMachine
   readonly #options: RowCacheOptions
   readonly #budget: RowBudget
   readonly #tables: Record<RecordType, Map<string, CachedRow>> = {

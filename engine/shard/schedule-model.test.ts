@@ -166,9 +166,9 @@ class World {
     this.apply({ type: 'AdvanceClock', clockMs: this.nowMs, sparesSessions: false })
     for (let left = 100_000; left > 0; left -= 1) {
       if (this.prng.range(0, 40) === 0) this.restart()
-      const { machine } = this.shell
-      machine.collectDue(1_000)
-      const schedule = machine.takeDueSchedules(1)[0]
+      const { due } = this.shell
+      due.collectDue(1_000)
+      const schedule = due.schedules.take(1)[0]
       if (schedule === undefined) return
       if (schedule.paused) {
         const atMs = lifeOf(schedule).pause?.untilMs ?? 0
@@ -179,7 +179,7 @@ class World {
       const step = this.planned(schedule, this.prng.pick([1, 3, 40, 10_000]))
       // Simulate a leader that dies before its entry commits, so that the step is planned again.
       if (this.prng.range(0, 10) === 0) {
-        machine.putBackSchedule(key)
+        due.schedules.putBack(key)
         continue
       }
       const twice = this.prng.range(0, 10) === 0
@@ -372,7 +372,7 @@ test(`schedules agree with the model, whatever the steps, restarts and leaders (
         world.model.settle(world.nowMs)
         compare(world)
       }
-      world.shell.machine.checkInvariants()
+      world.shell.due.checkInvariants()
     } catch (error) {
       throw new Error(`SEED=${firstSeed}, case ${at}:\n${told.join('\n')}`, { cause: error })
     }

@@ -224,25 +224,25 @@ const keyCount = 30
 
 /** Generates commands that a leader and its clients could propose in the replica's state. */
 export function nextCommands(prng: Prng, { replica, clock }: DrivenReplica): Command[] {
-  const { machine } = replica
+  const { machine, due } = replica
   const commands: Command[] = [
     { type: 'AdvanceClock', clockMs: clock.wallMs(), sparesSessions: false },
     { type: 'OpenSession', ...session },
   ]
   clock.pass(prng.pick([1, 50, 1_000, 20_000, 200_000]))
   for (let left = prng.range(0, 4); left > 0; left -= 1) commands.push(randomWrite(prng, clock))
-  machine.collectDue(100)
-  const ready = machine.takeReady(prng.range(0, 6)).map((task) => task.key)
-  for (const key of ready) machine.putBackReady(key)
+  due.collectDue(100)
+  const ready = due.takeReady(prng.range(0, 6)).map((task) => task.key)
+  for (const key of ready) due.putBackReady(key)
   commands.push({ type: 'GrantLeases', sessionId: 5, start: true, keys: ready })
   const results = machine
     .leasesOf(5)
     .filter(() => prng.chance({ numerator: 1, denominator: 2 }))
     .map((lease) => randomResult(prng, lease))
   commands.push({ type: 'CompleteAttempts', sessionId: 5, results })
-  for (const schedule of machine.takeDueSchedules(2)) {
+  for (const schedule of due.schedules.take(2)) {
     const nominalMs = schedule.nextNominalMs
-    machine.putBackSchedule(schedule.key)
+    due.schedules.putBack(schedule.key)
     commands.push(
       fireOccurrence({
         key: schedule.key,

@@ -30,6 +30,7 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     handle,
     clock,
     machine: () => replica.machine,
+    due: () => replica.due,
     requestPass: () => {},
     wakeAt: () => {},
   }

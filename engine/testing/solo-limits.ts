@@ -21,7 +21,7 @@ export function createSoloLimits(
     allowsPermits: () => true,
     agingMsOf: () => 60_000,
     clock,
-    machine: () => replica.machine,
+    due: () => replica.due,
     requestPass: () => {},
     call: async (shard, name, request) =>
       (name === 'permits'

@@ -38,6 +38,7 @@ export async function startSoloMatcher(
   const matcher = new WorkerMatcher({
     handle,
     machine,
+    due: () => replica.due,
     clock,
     pauses: noPauses,
     limits,

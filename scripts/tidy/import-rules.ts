@@ -20,6 +20,8 @@ export const engineLayers: readonly string[] = [
   'engine/schedule/',
   'engine/kernel/',
   'engine/catalog/',
+  // Every replica queues its due tasks. The rest of dispatch runs only on a leader.
+  'engine/dispatch/lanes/',
   'engine/shard/',
   'engine/delivery/',
   'engine/dispatch/',

@@ -12,7 +12,7 @@ interface Ban {
 }
 
 const isPure = ({ path, isTest }: SourceFile): boolean =>
-  !isTest && /^(raft\/core|engine\/machine)\//.test(path)
+  !isTest && /^(raft\/core|engine\/machine|engine\/dispatch\/lanes)\//.test(path)
 
 // JavaScript lets engines approximate these functions, so two versions of Node.js may disagree.
 const inexactMath = /^(pow|expm?1?|log(2|10|1p)?|a?sinh?|a?cosh?|a?tanh?|atan2|cbrt|hypot)$/

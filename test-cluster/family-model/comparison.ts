@@ -72,7 +72,7 @@ export class Comparison {
     this.runTimers()
     shell.disturb()
     if (this.prng.range(0, 40) > 0) return
-    shell.machine.checkInvariants()
+    shell.due.checkInvariants()
     shell.flushAll()
     shell.restart()
   }
@@ -101,7 +101,7 @@ export class Comparison {
   private runTimers(): void {
     const { nowMs: clockMs } = this.model
     do this.applyEntry({ type: 'AdvanceClock', clockMs, sparesSessions: false })
-    while ((this.shell.machine.nextDueMs() ?? Infinity) <= clockMs)
+    while ((this.shell.due.nextDueMs() ?? Infinity) <= clockMs)
   }
 
   private applyEntry(command: Command): Outcome {

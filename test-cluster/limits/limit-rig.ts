@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { ResourceTable } from '#engine/catalog/resource-table'
 import { anyDefinition } from '#engine/machine/testing/plain-definition'
 import { commandFromFields } from '#engine/shard/codec/command-codec'
@@ -102,6 +103,7 @@ export class LimitRig {
 class RigShard {
   readonly clock: Clock
   readonly machine: Machine
+  readonly due: DueTasks
   readonly limits: ShardLimits
   readonly buckets: BucketStore
   allowsPermits = true
@@ -130,7 +132,8 @@ class RigShard {
     this.clock = { monotonicMs: now, wallMs: now, after, soon: (act) => void after(0, act) }
     const none = (): undefined => undefined
     const records = { readTask: none, readSchedule: none, readReservation: none }
-    this.machine = createMachine({ records, meta: emptyShardMeta })
+    this.due = new DueTasks(createMachine({ records, meta: emptyShardMeta }))
+    this.machine = this.due.machine
     this.machine.beginLoad(epochMs + dayMs)
     this.machine.endLoad()
     this.buckets = new BucketStore({
@@ -146,7 +149,7 @@ class RigShard {
       allowsPermits: () => this.allowsPermits,
       agingMsOf: () => 60_000,
       clock: this.clock,
-      machine: () => this.machine,
+      due: () => this.due,
       requestPass: () => this.requestPass(),
       call: this.#call,
       buckets: this.buckets,
@@ -180,13 +183,13 @@ class RigShard {
 
   /** Does what the leader scheduler does for limits, with one log entry in flight at a time. */
   #step(): void {
-    const { machine, limits } = this
+    const { due, limits } = this
     this.#isStepping = false
     if (!this.#isLeader) return
     limits.begin(this.#term)
-    machine.collectDue(10_000)
+    due.collectDue(10_000)
     const keys: string[] = []
-    for (const task of this.hasSlots ? machine.takeReady(10_000) : []) {
+    for (const task of this.hasSlots ? due.takeReady(10_000) : []) {
       const waitList = new StartConditions([limits.condition]).admit(task, epochMs)
       if (waitList === undefined) keys.push(task.key)
       else limits.park(task, waitList, () => false)

@@ -137,12 +137,12 @@ test('a report that arrives after a later one frees no slot (LIMIT-2)', async ()
 
 test('an answer that is late, or from a deposed coordinator, is ignored (LIMIT-5)', async () => {
   const rig = new LimitRig()
-  const { clock, limits, machine } = rig.shards[0] ?? assert.fail()
+  const { clock, limits, due } = rig.shards[0] ?? assert.fail()
   const taken: number[] = []
   let answer = (_term: number): void => {}
   const link = new CoordinatorLink({
     clock,
-    uses: new ScopeUses(limits.view, machine),
+    uses: new ScopeUses(limits.view, due),
     send: () =>
       new Promise(
         (resolve) => (answer = (term) => resolve({ ...refusal, isAccepted: true, term })),

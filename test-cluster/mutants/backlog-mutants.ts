@@ -126,9 +126,9 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'moved-task-stays-unlisted',
     rule: 'BACKLOG-4',
-    file: 'engine/machine/state.ts',
-    find: '&& wasQueue !== task.definition.queue',
-    replace: '&& false',
+    file: 'engine/dispatch/lanes/due-tasks.ts',
+    find: 'wasQueue !== queue',
+    replace: 'false',
     effect: 'a task that leaves a full queue never starts',
   },
   {

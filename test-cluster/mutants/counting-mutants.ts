@@ -39,8 +39,8 @@ export const countingMutants: readonly Mutant[] = [
     id: 'follower-fills-lanes',
     rule: 'LANES-1',
     file: 'engine/shard/replica.ts',
-    find: 'if (this.handle?.isLeader === true) this.current.collectDue',
-    replace: 'this.current.collectDue',
+    find: 'if (this.handle?.isLeader === true) this.due.collectDue',
+    replace: 'this.due.collectDue',
     effect: 'followers queue every task of a peak',
   },
   {

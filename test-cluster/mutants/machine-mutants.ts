@@ -6,7 +6,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'ready-queue-copied',
     rule: 'cost',
-    file: 'engine/machine/dispatch/fair-queue.ts',
+    file: 'engine/dispatch/lanes/fair-queue.ts',
     find: '    return place.firstId',
     replace: '    return this.#listIds(place, Infinity)[0] ?? noId',
     effect: 'a burst drains the slower the larger it is',
@@ -14,7 +14,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'first-key-has-all-turns',
     rule: 'READY-5',
-    file: 'engine/machine/dispatch/fair-queue.ts',
+    file: 'engine/dispatch/lanes/fair-queue.ts',
     find: 'place.queue.turns.charge(place, place.weight)',
     replace: '',
     effect: 'a tenant with a hundred thousand due tasks makes all others wait for them',
@@ -240,7 +240,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'retries-forgotten-by-restarts',
     rule: 'ORDER-8',
-    file: 'engine/machine/dispatch/ordering-waits.ts',
+    file: 'engine/machine/ordering/ordering-rules.ts',
     find: 'if (turn.isBetween || row.dueMs < state.timers.boundMs)',
     replace: 'if (row.dueMs < state.timers.boundMs)',
     effect: 'a task that retries holds up the rest until a node restarts: then replicas disagree',
@@ -249,7 +249,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'next-in-order-not-called',
     rule: 'ORDER-7',
     file: 'engine/machine/state.ts',
-    find: '  wakeNext(state, wasOrder)\n',
+    find: '  state.listener?.orderChanged(wasOrder)\n',
     replace: '',
     effect: 'of the tasks of an ordering key only the first is ever sent',
   },
@@ -313,7 +313,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'held-task-lost',
     rule: 'S-12',
-    file: 'engine/machine/dispatch/ready.ts',
+    file: 'engine/dispatch/lanes/ready.ts',
     find: 'this.add(key, home, { among, key: name, weight })',
     replace: '',
     effect: 'what waited in a queue that was paused never fires',
@@ -321,7 +321,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'cancelled-stays-held',
     rule: 'READY-4',
-    file: 'engine/machine/dispatch/ready.ts',
+    file: 'engine/dispatch/lanes/ready.ts',
     find: `    this.#taken.delete(key)
     this.leave(key)`,
     replace: `    this.#taken.delete(key)
@@ -367,7 +367,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'retry-loses-its-place',
     rule: 'ORDER-8',
-    file: 'engine/machine/dispatch/ordering-keys.ts',
+    file: 'engine/machine/ordering/ordering-keys.ts',
     find: 'this.#isBetween.get(id) === 1 || ',
     replace: '',
     effect: 'while a payment waits for its next try, the one after it is sent',
@@ -383,7 +383,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'tenants-in-one-line',
     rule: 'fairness',
-    file: 'engine/machine/dispatch/queue-assignment.ts',
+    file: 'engine/dispatch/lanes/queue-assignment.ts',
     find: 'extra?.fairnessKey ?? ',
     replace: '',
     effect: "a tenant's five tasks wait for another one's hundred thousand",

@@ -6,7 +6,7 @@ export const rewindMutants: readonly Mutant[] = [
   {
     id: 'named-time-ignores-present',
     rule: 'PRESENT-2',
-    file: 'engine/machine/dispatch/leader-view.ts',
+    file: 'engine/dispatch/lanes/due-tasks.ts',
     find: '&& computeEarliestStartMs(task, { clockMs, presentMs }) <= presentMs',
     replace: '',
     effect: 'a task for later starts at once on a shard whose clock has run ahead',

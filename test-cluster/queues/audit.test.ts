@@ -8,7 +8,7 @@ import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { RunningShard } from '#engine/node/replicas/lease-upkeep'
-import { waitListKey } from '#machine'
+import { waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { countMostOpen, playScene } from '../sim/scene.ts'
 
 type Damage = (shard: RunningShard, key: string) => void
@@ -16,18 +16,17 @@ type Damage = (shard: RunningShard, key: string) => void
 /** Each damage is listed under the assertion that it breaks. `key` is a task in a line. */
 const damages: Record<string, Damage> = {
   'a pass leases or returns the tasks that it takes': ({ local }, key) => {
-    local.replica.machine.takeTask(key, Infinity)
+    local.replica.due.takeTask(key, Infinity)
   },
-  'a due task is queued': ({ local }, key) => local.replica.machine.paging.dequeue(key),
-  'only a taken key is parked': ({ local }, key) =>
-    local.replica.machine.holdReady(key, 'default/'),
+  'a due task is queued': ({ local }, key) => local.replica.due.lanes.leave(key),
+  'only a taken key is parked': ({ local }, key) => local.replica.due.park(key, 'default/'),
   'a task that needs a worker or a permit is in a line': ({ limits: { waiting } }, key) => {
     waiting.remove(defined(waiting.find(key), 'the task waits').id)
   },
   'hosts know who waits': ({ local }, key) => {
     const list = waitListKey({ type: 'host', queue: 'default/mail', breaker: 'default/other' })
-    local.replica.machine.takeTask(key, Infinity)
-    local.replica.machine.holdReady(key, list)
+    local.replica.due.takeTask(key, Infinity)
+    local.replica.due.park(key, list)
   },
 }
 

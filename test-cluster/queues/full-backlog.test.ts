@@ -207,7 +207,7 @@ test('BACKLOG-4: tasks that have ended during a load do not keep a follower full
             priority: 0,
             key,
           })
-        replica.machine.collectDue(Infinity)
+        replica.due.collectDue(Infinity)
       }
     }
     await scene.pass(2)

@@ -285,7 +285,7 @@ function judge(sim: Simulation): void {
   }
   for (const machine of sim.machines) {
     for (const { local } of machine.process?.node?.shards.shards.values() ?? []) {
-      local.replica.machine.checkInvariants()
+      local.replica.due.checkInvariants()
     }
   }
 }

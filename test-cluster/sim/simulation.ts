@@ -470,7 +470,7 @@ export class Simulation {
   private underWay(place: string): number {
     let count = 0
     for (let shard = 1; shard <= this.plan.shards; shard += 1) {
-      count += this.newestReplica(shard as RaftGroupId)?.machine.leasesAt(place) ?? 0
+      count += this.newestReplica(shard as RaftGroupId)?.due.leases.countAt(place) ?? 0
     }
     return count
   }

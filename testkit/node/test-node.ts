@@ -119,7 +119,7 @@ export class TestNode {
     const workers = new WorkerWatch({ gateway: api.gateway, machines, announcers, attemptWaitMs })
     this.driver = new TimeDriver({
       clock,
-      machines,
+      shards: () => shards.map(({ local }) => local.replica.due),
       workers,
       executor: defined(this.executor, 'the node has created its executor'),
       pump: () => {

@@ -3,10 +3,10 @@
 //   TESTKIT-1. The clock never skips a time at which the node has work. It moves on only when that
 //       work is recorded, or when the wait for its receiver or worker has timed out.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { systemClock } from '#base/clock'
 import { loadLimits } from '#engine/kernel/load/load-limits'
 import { advanceIntervalMs } from '#engine/scheduler/clock-advancer'
-import type { Machine } from '#machine'
 import type { ManualClock } from './manual-clock.ts'
 import type { SerialExecutor } from './serial-executor.ts'
 import type { WorkerWatch } from './worker-watch.ts'
@@ -30,7 +30,7 @@ const pollIntervalMs = 5
 
 export interface TimeDriverOptions {
   readonly clock: ManualClock
-  readonly machines: () => readonly Machine[]
+  readonly shards: () => readonly DueTasks[]
   /** Makes the shards' leaders look for work. */
   readonly pump: () => void
   readonly writeCount: () => number
@@ -97,10 +97,10 @@ export class TimeDriver {
     const { clock, executor } = this.options
     const nowMs = clock.wallMs()
     const stops = [clock.expectedMs, executor.nextTimeoutMs]
-    for (const machine of this.options.machines()) {
-      stops.push(machine.nextDueMs() ?? Infinity)
-      if (machine.sessionLeaseCount > 0) stops.push(nowMs + busyStepMs)
-      if (machine.readyCount + machine.uncollectedCount() > 0) stops.push(nowMs + burstStepMs)
+    for (const due of this.options.shards()) {
+      stops.push(due.nextDueMs() ?? Infinity)
+      if (due.machine.sessionLeaseCount > 0) stops.push(nowMs + busyStepMs)
+      if (due.readyCount + due.uncollectedCount() > 0) stops.push(nowMs + burstStepMs)
     }
     return Math.max(nowMs + 1, Math.min(...stops))
   }
@@ -121,8 +121,8 @@ export class TimeDriver {
   private isOverdue(): boolean {
     const nowMs = this.options.clock.wallMs()
     return this.options
-      .machines()
-      .some((machine) => machine.clockMs < nowMs && (machine.nextDueMs() ?? Infinity) <= nowMs)
+      .shards()
+      .some((due) => due.machine.clockMs < nowMs && (due.nextDueMs() ?? Infinity) <= nowMs)
   }
 
   /** Runs the node until it writes nothing more to its log, and has no result to write. */

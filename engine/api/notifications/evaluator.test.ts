@@ -248,9 +248,9 @@ test("a held task is found late behind another queue's backlog", async (t) => {
   await addBacklog(f)
   await f.addTask('late', 'small')
   await f.cluster.pass(0)
-  const { machine } = f.cluster.shard.replica
+  const { due } = f.cluster.shard.replica
   // Hold the tasks back, as the leader's scheduler does while the namespace is paused.
-  for (const { key } of machine.takeReady(10_000)) machine.holdReady(key, 'default/')
+  for (const { key } of due.takeReady(10_000)) due.park(key, 'default/')
   await f.addRule({ queue: 'small', lateTasks: {} })
   assert.deepEqual(await f.summariesAfter(5 * minuteMs), [])
   const [fired] = await f.after(1_500)

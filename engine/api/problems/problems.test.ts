@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { missedLimits } from '#engine/shard/stats/missed-tally'
-import { waitListKey } from '#machine'
+import { waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { wholeMessage } from '#proto'
 import { target } from '../testing/notification-fixture.ts'
 import { ProblemFixture } from '../testing/problem-fixture.ts'
@@ -202,10 +202,10 @@ test('a handler that no worker has, and a worker whose handlers hang', async (t)
   const p = await ProblemFixture.start(t)
   await p.f.ask('TaskService/CreateTask', { task: { target: { worker: { handler: 'sned' } } } })
   await p.f.cluster.pass(2 * minuteMs)
-  const { machine } = p.f.cluster.shard.replica
+  const { due } = p.f.cluster.shard.replica
   // Hold the tasks back, as the leader's worker matcher does.
-  for (const { key } of machine.takeWork(10))
-    machine.holdReady(
+  for (const { key } of due.takeWork(10))
+    due.park(
       key,
       waitListKey({ type: 'work', queue: 'default/default', handler: 'sned', priority: 5 }),
     )

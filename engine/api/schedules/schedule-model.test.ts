@@ -294,7 +294,7 @@ async function play(t: TestContext, seed: number, mix = actions): Promise<void> 
       world.model.settle(world.fixture.nowMs)
       await compare(world)
     }
-    world.fixture.shard.replica.machine.checkInvariants()
+    world.fixture.shard.replica.due.checkInvariants()
     await deleteSchedule(world)
   } catch (error) {
     throw new Error(`SEED=${seed}, after ${done.slice(-12).join(', ')}`, { cause: error })

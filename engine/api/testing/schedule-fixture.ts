@@ -114,7 +114,7 @@ export class ScheduleFixture {
     this.handlers = createHandlers(context)
     const calendars = createCalendarLookup(() => view)
     this.driver = new ScheduleDriver({
-      machine: () => shard.replica.machine,
+      due: () => shard.replica.due,
       clock,
       cache: new ScheduleCache({ calendars, random }),
       pauses: new ActivePauses({ table: () => store.table }, clock),
@@ -212,8 +212,8 @@ export class ScheduleFixture {
     const { nowMs } = this
     await this.apply({ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false })
     for (let turn = 0; turn < turnsMax; turn += 1) {
-      const { machine } = this.shard.replica
-      machine.collectDue(1_000)
+      const { due } = this.shard.replica
+      due.collectDue(1_000)
       const { commands: planned, bytes } = this.driver.plan(nowMs)
       if (planned.length === 0) return
       const commands = downgrade(planned, this.level)

@@ -162,7 +162,7 @@ test('what was granted too long ago goes back, and no worker begins it (WORKER-3
   const { clock, log, sent, gateway, worker, replica, task } = fixture
   gateway.add(worker)
   await createWork(fixture, 'a')
-  await until(() => replica.machine.waitLists().length === 1)
+  await until(() => replica.due.lanes.waitLists().length === 1)
   log.hold()
   worker.addCredits(1)
   const last = replica.appliedIndex

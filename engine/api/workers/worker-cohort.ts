@@ -1,8 +1,8 @@
 // The workers at one gateway that take the same tasks. A cohort remembers whose turn it is, and
-// chooses the offer that its next free slot goes to (machine/dispatch/turns.ts).
+// chooses the offer that its next free slot goes to (dispatch/lanes/turns.ts).
 
 import type { Interest } from '#engine/dispatch/workers/work-calls'
-import { Turns } from '#machine'
+import { Turns } from '#engine/dispatch/lanes/turns'
 import { type ShardLink, toInterestKey } from './shard-link.ts'
 import { type KnownOffer, nameOffer } from './shard-offers.ts'
 

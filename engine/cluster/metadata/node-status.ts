@@ -221,7 +221,7 @@ export function raftGroupReport(
 }
 
 function buildShardReport({ replica }: LocalShard): ShardReport {
-  const { machine } = replica
+  const { machine, due } = replica
   const { activity, namespaceActivity } = replica.rates
   let live = 0
   for (const { counts } of machine.counts()) {
@@ -231,10 +231,10 @@ function buildShardReport({ replica }: LocalShard): ShardReport {
     clockMs: machine.clockMs,
     // Leave out the deletion of finished tasks. It may be postponed (PEAK-5), which is not clock
     // lag.
-    dueMs: machine.nextDueMs(false),
+    dueMs: due.nextDueMs(false),
     live,
     storedBytes: estimateStoredBytes({ replica }),
-    ready: machine.readyCount,
+    ready: due.readyCount,
     leases: machine.leaseCount,
     awaited: machine.leaseCount - machine.sessionLeaseCount,
     digest: replica.stateHashes.latest,

@@ -8,7 +8,7 @@
 
 import { assert } from '#base/assert'
 import type { Clock } from '#base/clock'
-import { Turns } from '#machine'
+import { Turns } from '#engine/dispatch/lanes/turns'
 import { type Line, LineSet } from '../lines/line-set.ts'
 import type { Ledger, Waiter } from './ledger.ts'
 import { classifyScope, type LimitScope } from '../limits/limit-view.ts'

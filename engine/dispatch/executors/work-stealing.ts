@@ -76,7 +76,7 @@ export class WorkStealingSource {
   /** True if more tasks are due than this node can run. */
   get hasBacklog(): boolean {
     return (
-      this.options.handle.isLeader && this.options.machine().readyCount > 0 && this.options.isFull()
+      this.options.handle.isLeader && this.options.due().readyCount > 0 && this.options.isFull()
     )
   }
 
@@ -92,7 +92,7 @@ export class WorkStealingSource {
     if (this.calls.size === 0) return reports
     const calls = this.calls.takeAll()
     const wanted = calls.reduce((sum, { request }) => sum + request.count, 0)
-    const ready = this.options.isFull() ? this.options.machine().readyCount : 0
+    const ready = this.options.isFull() ? this.options.due().readyCount : 0
     const given = Math.min(ready, wanted, stealLimits.grantsPerEntryMax)
     const moving = new Set<string>()
     const grants = calls.map((call) => {
@@ -159,11 +159,12 @@ export class WorkStealingSource {
       bytes: (taken.length + 2 * offered.length) * itemBytes,
       settle: (error, outcomes) => {
         const machine = this.options.machine()
+        const due = this.options.due()
         if (error !== undefined) {
-          for (const { key } of taken) machine.putBackReady(key)
+          for (const { key } of taken) due.putBackReady(key)
           return call.reject(error)
         }
-        const tasks = settleGrant(machine, granted, outcomes.at(-1), readTask)
+        const tasks = settleGrant(due, granted, outcomes.at(-1), readTask)
         const { clockMs, stampedFrom } = machine
         call.resolve({ tasks, clockMs, stampedFrom, hasMore: this.hasBacklog, standing, released })
       },

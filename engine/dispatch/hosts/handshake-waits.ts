@@ -7,7 +7,8 @@
 
 import type { HandshakeBacklog } from '#engine/delivery/handshake-backlog'
 import { hostOfTask } from '#engine/shard/task-host'
-import { handshakeWaitList, idOf, isTooLateToStart, type TaskRecord } from '#machine'
+import { handshakeWaitList } from '#engine/dispatch/lanes/wait-list'
+import { idOf, isTooLateToStart, type TaskRecord } from '#machine'
 import { HostLanes, type HostTurns } from './host-lanes.ts'
 import type { Contender } from '../slots/lane-turns.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
@@ -51,7 +52,7 @@ export class HandshakeWaits implements StartCondition {
   }
 
   get waitingCount(): number {
-    return this.#shard.machine().parkedCount(handshakeWaitList)
+    return this.#shard.due().lanes.parkedCount(handshakeWaitList)
   }
 
   /** Starts a scheduler pass. */
@@ -86,14 +87,14 @@ export class HandshakeWaits implements StartCondition {
 
   /** Releases about `limit` tasks at most. */
   release(limit: number): void {
-    const machine = this.#shard.machine()
+    const due = this.#shard.due()
     this.#releaseWarmed(limit)
     if (this.#keyCount > 2 * this.waitingCount) this.#sweep()
     if (this.waitingCount === 0) return this.#lanes.leave(handshakeWaitList)
     this.#wakeIn(recheckMs)
     const room = Math.min(this.#backlog.room, releasedMax)
     // Released tasks of a low priority may wait long for a slot, and must not block urgent ones.
-    const count = Math.max(room - machine.releasedCount(handshakeWaitList), Math.min(room, 1))
+    const count = Math.max(room - due.lanes.releasedCount(handshakeWaitList), Math.min(room, 1))
     this.#lanes.release(handshakeWaitList, handshakeWaitList, count, this.#nowMs)
   }
 
@@ -111,12 +112,12 @@ export class HandshakeWaits implements StartCondition {
     const { guarantee, retry } = task.definition
     const isRepeatable = guarantee === 'AT_LEAST_ONCE' && retry.maxAttempts !== 1
     if (!this.#backlog.needsHandshake(origin, isRepeatable, this.#nowMs)) return undefined
-    return isTooLateToStart(task, asOfMs, this.#shard.machine().level) ? undefined : origin
+    return isTooLateToStart(task, asOfMs, this.#shard.due().machine.level) ? undefined : origin
   }
 
   /** A task that has waited for its host or for a permit does not queue behind the others again. */
   #countAhead({ key, definition: { priority } }: TaskRecord): number {
-    if (this.#shard.machine().wasReleased(key)) return 0
+    if (this.#shard.due().lanes.wasReleased(key)) return 0
     return this.#lanes.countAhead(handshakeWaitList, handshakeWaitList, priority, this.#nowMs)
   }
 
@@ -127,13 +128,13 @@ export class HandshakeWaits implements StartCondition {
   }
 
   #releaseWarmed(limit: number): void {
-    const machine = this.#shard.machine()
+    const due = this.#shard.due()
     let count = 0
     for (const host of this.#warmed) {
       for (const key of host.keys) {
         if ((count += 1) > limit) return
         host.keys.delete(key)
-        if (machine.heldAt(key) === handshakeWaitList) machine.releaseHeldTask(key)
+        if (due.lanes.waitListOf(key) === handshakeWaitList) due.lanes.releaseKey(key)
       }
       this.#warmed.delete(host)
     }
@@ -141,10 +142,10 @@ export class HandshakeWaits implements StartCondition {
 
   /** Forgets the tasks that have left the wait list. A dead host never becomes warm. */
   #sweep(): void {
-    const machine = this.#shard.machine()
+    const due = this.#shard.due()
     this.#keyCount = 0
     for (const [origin, { keys, wake }] of this.#hosts) {
-      for (const key of keys) if (machine.heldAt(key) !== handshakeWaitList) keys.delete(key)
+      for (const key of keys) if (due.lanes.waitListOf(key) !== handshakeWaitList) keys.delete(key)
       this.#keyCount += keys.size
       if (keys.size > 0) continue
       this.#hosts.delete(origin)

@@ -63,12 +63,12 @@ export class HostLanes {
     const { turns, laneSet } = this.join(waitList, target)
     const before = this.#released.get(target) ?? 0
     if (room <= before) return false
-    const machine = this.#shard.machine()
+    const due = this.#shard.due()
     const lanes = turns.deal(laneSet, room - before, nowMs)
-    for (const lane of lanes) machine.releaseHeld(waitList, 1, lane)
+    for (const lane of lanes) due.release(waitList, 1, lane)
     turns.endTurn(laneSet, lanes, nowMs)
     this.#released.set(target, before + lanes.length)
-    return before + lanes.length < room && machine.parkedCount(waitList) > 0
+    return before + lanes.length < room && due.lanes.parkedCount(waitList) > 0
   }
 
   leave(waitList: string): void {

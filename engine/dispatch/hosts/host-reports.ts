@@ -1,8 +1,10 @@
 // Tells users which hosts the tasks of one shard wait for, and how those hosts have answered.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { describeRoute } from '#engine/delivery/task-routes'
-import { idOf, joinKey, type Machine, namespaceOf, parseWaitList } from '#machine'
+import { parseWaitList } from '#engine/dispatch/lanes/wait-list'
+import { idOf, joinKey, namespaceOf } from '#machine'
 import { type HostDelay, mergeHostDelays } from './host-delays.ts'
 import {
   emptyReceiverStats,
@@ -23,9 +25,9 @@ export class HostReports {
   }
 
   /** Lists the hosts that tasks of `queue` (`namespace/queue`) wait for. */
-  listHostDelays(machine: Machine, queue: string, wallMs: number): HostDelay[] {
+  listHostDelays(due: DueTasks, queue: string, wallMs: number): HostDelay[] {
     const nowMs = this.#monotonicMs()
-    const delays = machine.waitLists('host').flatMap((waitList): HostDelay[] => {
+    const delays = due.lanes.waitLists('host').flatMap((waitList): HostDelay[] => {
       const list = parseWaitList(waitList)
       if (list.type !== 'host' || list.queue !== queue) return []
       const host = list.breaker
@@ -35,7 +37,7 @@ export class HostReports {
       const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
       const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
       return [
-        { host, reason, nextTryMs, waiting: machine.parkedCount(waitList), sinceMs: openedMs },
+        { host, reason, nextTryMs, waiting: due.lanes.parkedCount(waitList), sinceMs: openedMs },
       ]
     })
     return mergeHostDelays(delays)
@@ -46,19 +48,19 @@ export class HostReports {
    * `wanted` is given, a healthy host's attempts are listed only if it holds its `namespace/host`.
    */
   listReceivers(
-    machine: Machine,
+    due: DueTasks,
     namespace: string,
     wallMs: number,
     wanted?: ReadonlySet<string>,
   ): ReceiverStats[] {
     const nowMs = this.#monotonicMs()
-    const waitedFor = machine.waitLists('host').flatMap((waitList) => {
+    const waitedFor = due.lanes.waitLists('host').flatMap((waitList) => {
       const list = parseWaitList(waitList)
       if (list.type !== 'host' || namespaceOf(list.queue) !== namespace) return []
       const { breaker: host, route = '' } = list
       const isSlow = this.#breakers.isSlowerThanRest(host, nowMs, route)
       const slowRoutes = isSlow ? [describeRoute(route)].filter((name) => name !== '') : []
-      const waitingCount = machine.parkedCount(waitList)
+      const waitingCount = due.lanes.parkedCount(waitList)
       return [{ ...emptyReceiverStats(idOf(host)), waitingCount, slowRoutes }]
     })
     const open = new Map(this.#breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))

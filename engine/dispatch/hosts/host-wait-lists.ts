@@ -4,8 +4,9 @@
 
 import { assert } from '#base/assert'
 import { Heap, type HeapItem } from '#base/heap'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { CircuitBreakers } from '#engine/delivery/circuit-breaker'
-import type { Machine, TaskRecord } from '#machine'
+import type { TaskRecord } from '#machine'
 import type { HostLanes } from './host-lanes.ts'
 
 /** The most tasks that a pass releases from a wait list because they now belong on another. */
@@ -73,12 +74,12 @@ export class HostWaitLists {
    * Releases up to `limit` tasks from each wait list, as far as the hosts have room for them.
    * Returns the time until the next pass is needed if no attempt ends, which may be Infinity.
    */
-  release(machine: Machine, limit: number, nowMs: number): number {
+  release(due: DueTasks, limit: number, nowMs: number): number {
     while (this.#nextWakeMs <= nowMs) this.#asleep.first()?.wake()
     let inMs = Infinity
     for (const list of this.#awake) {
-      if (machine.parkedCount(list.waitList) === 0) this.#remove(list)
-      else if (this.#releaseFrom(list, machine, limit, nowMs)) inMs = retryMs
+      if (due.lanes.parkedCount(list.waitList) === 0) this.#remove(list)
+      else if (this.#releaseFrom(list, due, limit, nowMs)) inMs = retryMs
     }
     return Math.min(inMs, this.#nextWakeMs - nowMs)
   }
@@ -97,13 +98,13 @@ export class HostWaitLists {
   }
 
   /** Returns whether the list must be visited again soon, even if no attempt ends. */
-  #releaseFrom(list: HostList, machine: Machine, limit: number, nowMs: number): boolean {
+  #releaseFrom(list: HostList, due: DueTasks, limit: number, nowMs: number): boolean {
     const { waitList, host, route } = list
     const suspects = this.#breakers.suspectsOf(host)
     suspects?.noteWaiting(route, nowMs)
-    const hasRefiled = suspects !== undefined && this.#refile(list, machine)
+    const hasRefiled = suspects !== undefined && this.#refile(list, due)
     const free = this.#breakers.roomAt(host, nowMs, route)
-    const releasedCount = machine.releasedCount(waitList)
+    const releasedCount = due.lanes.releasedCount(waitList)
     const room = Math.min(free - releasedCount, limit)
     const target = this.#breakers.findBottleneck(host, nowMs, route)
     const hasLeftRoom = this.lanes.release(waitList, target, room, nowMs)
@@ -115,13 +116,13 @@ export class HostWaitLists {
    * Releases the first tasks of a wait list as long as they obey another route, so that they move
    * to its list. A backlog that waited before its route failed would block the tasks behind it.
    */
-  #refile({ waitList, host, route }: HostList, machine: Machine): boolean {
+  #refile({ waitList, host, route }: HostList, due: DueTasks): boolean {
     let hasRefiled = false
-    for (const lane of machine.lanesInUse(waitList)) {
-      for (let count = machine.releasedCount(waitList); count < refiledPerPassMax; count += 1) {
-        const task = machine.peekLane(lane, waitList)
+    for (const lane of due.lanesInUse(waitList)) {
+      for (let count = due.lanes.releasedCount(waitList); count < refiledPerPassMax; count += 1) {
+        const task = due.peekLane(lane, waitList)
         if (task === undefined || this.#findRoute(task, host) === route) break
-        machine.releaseHeld(waitList, 1, lane)
+        due.release(waitList, 1, lane)
         hasRefiled = true
       }
     }

@@ -126,12 +126,12 @@ const ids = (host: string, count: number): string[] =>
 /** Runs passes until nothing happens any more. */
 async function settle({ scheduler, startedCount, replica, clock }: Fixture): Promise<void> {
   for (let still = 0; still < 5; still += 1) {
-    const before = `${startedCount()} ${replica.machine.readyCount}`
+    const before = `${startedCount()} ${replica.due.readyCount}`
     clock.pass(5)
     scheduler.runPass()
     for (let turn = 0; turn < 10; turn += 1) await nextTurn()
     // An entry may be waiting for the disk, which can take any number of turns.
-    const isSame = `${startedCount()} ${replica.machine.readyCount}` === before
+    const isSame = `${startedCount()} ${replica.due.readyCount}` === before
     if (!isSame || !scheduler.isSettled) still = -1
   }
 }
@@ -169,7 +169,7 @@ test('behind a thousand tasks for a host that hangs others start at once (LIMIT-
   const { length } = underWay(fixture, 'hangs')
   assert.ok(length >= 1 && length <= perHostMax, `${length}`)
   assert.deepEqual(underWay(fixture, 'answers'), ids('answers', 3))
-  assert.equal(fixture.replica.machine.readyCount, 0, 'the others wait aside')
+  assert.equal(fixture.replica.due.readyCount, 0, 'the others wait aside')
   assert.equal(fixture.replica.machine.stateOf(task(fixture, 'hangs-0999')), 'READY')
 })
 
@@ -279,7 +279,7 @@ test('statistics show which host tasks wait for, why, and until when', async (t)
   const fixture = await startHosts(t)
   const { clock, breakers, hostQueues, replica } = fixture
   const told = (queue = 'default/default') =>
-    hostQueues.reports.listHostDelays(replica.machine, queue, clock.wallMs())
+    hostQueues.reports.listHostDelays(replica.due, queue, clock.wallMs())
   await create(fixture, ids('dead', 100))
   await settle(fixture)
   assert.deepEqual(
@@ -329,7 +329,7 @@ test('one step moves a bounded number of tasks aside', async (t) => {
   const { scheduler, replica } = fixture
   await create(fixture, ids('h', 1_000))
   scheduler.runPass()
-  const held = replica.machine.waitLists().map((place) => replica.machine.parkedCount(place))
+  const held = replica.due.lanes.waitLists().map((place) => replica.due.lanes.parkedCount(place))
   const moved = held.reduce((sum, count) => sum + count, 0)
   assert.ok(moved > 0 && moved <= hostMovesPerPassMax + concurrency, `${moved}`)
 })
@@ -362,8 +362,8 @@ test('fairness keys keep their shares at a busy host (LIMIT-15)', async (t) => {
   }
   // The host answers once all of the small set and part of the large set are in wait lists.
   const aside = (): number => {
-    const { machine } = replica
-    return machine.waitLists().reduce((sum, place) => sum + machine.parkedCount(place), 0)
+    const { due } = replica
+    return due.lanes.waitLists().reduce((sum, place) => sum + due.lanes.parkedCount(place), 0)
   }
   while (aside() < 3 * few.length) await step()
   const order: string[] = []
@@ -472,17 +472,18 @@ test('a snooze counts as a response and closes an open circuit breaker', async (
 
 test('leases count at their hosts, those from before as well, until they end', async (t) => {
   const fixture = await startHosts(t)
-  const { machine } = fixture.replica
+  const { due } = fixture.replica
   const pausedScopeOf = (one: TaskRecord): string => hostOfTask(one)
   await create(fixture, [...ids('a', 2), ...ids('b', 1)])
   await settle(fixture)
-  const counts = (): number[] => ['a', 'b', 'c'].map((h) => machine.leasesAt(`default/http://${h}`))
+  const counts = (): number[] =>
+    ['a', 'b', 'c'].map((h) => due.leases.countAt(`default/http://${h}`))
   assert.deepEqual(counts(), [0, 0, 0], 'nobody asked')
-  machine.setLeaseScope(pausedScopeOf)
+  due.leases.setHostScope(pausedScopeOf)
   assert.deepEqual(counts(), [2, 1, 0])
   await create(fixture, ids('c', 1))
   await settle(fixture)
-  machine.setLeaseScope(pausedScopeOf)
+  due.leases.setHostScope(pausedScopeOf)
   assert.deepEqual(counts(), [2, 1, 1], 'said again, nothing counts twice')
   end(fixture, 'a', 'SUCCEEDED')
   end(fixture, 'b', 'ACCEPTED')

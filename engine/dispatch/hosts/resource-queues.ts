@@ -14,6 +14,7 @@
 
 import { assert } from '#base/assert'
 import { SlotMap } from '#base/slot-map'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type {
   AttemptEnd,
   CircuitBreakers,
@@ -28,19 +29,20 @@ import { listTaskRoutes, type TaskRoutes } from '#engine/delivery/task-routes'
 import { setBounded } from '#engine/kernel/caches'
 import { hostOfTask } from '#engine/shard/task-host'
 import {
-  type AttemptRecord,
   type BreakerWaitList,
+  isWaitList,
+  parseWaitList,
+  waitListKey,
+} from '#engine/dispatch/lanes/wait-list'
+import {
+  type AttemptRecord,
   childKey,
   buildDueExtra,
   idOf,
   isSnoozed,
-  isWaitList,
-  type Machine,
   isTooLateToStart,
-  parseWaitList,
   siblingKey,
   type TaskRecord,
-  waitListKey,
 } from '#machine'
 import { HostLanes, type HostTurns } from './host-lanes.ts'
 import { HostReports } from './host-reports.ts'
@@ -119,7 +121,7 @@ export class ResourceQueues {
   /** The keys of the tasks in `leased` whose leases have changed since the last pass. */
   private changedKeys: string[] = []
   /** The machines that report those changes. A replaced one must not be kept in memory. */
-  private readonly watched = new WeakSet<Machine>()
+  private readonly watched = new WeakSet<DueTasks>()
   readonly receivers: ReceiverTracker = new ReceiverTracker()
   readonly reports: HostReports
   private readonly turns: HostTurns
@@ -160,7 +162,7 @@ export class ResourceQueues {
     const lanes = new HostLanes(shard, this.turns)
     this.lists ??= new HostWaitLists(this.breakers, lanes, this.findRoute.bind(this))
     // Tasks may still wait where an earlier leadership has put them.
-    for (const waitList of shard.machine().waitLists(this.of.type)) {
+    for (const waitList of shard.due().lanes.waitLists(this.of.type)) {
       const list = this.parseOwnWaitList(waitList)
       if (list !== undefined) this.lists.wake(waitList, list.breaker, list.route ?? '')
     }
@@ -170,21 +172,21 @@ export class ResourceQueues {
    * Starts a scheduler pass by releasing the admissions of attempts that have ended, on any node. A
    * new leader that sorts its backlog may move `sortedMax` tasks of slow hosts to wait lists.
    */
-  begin(machine: Machine, sortedMax?: number): void {
+  begin(due: DueTasks, sortedMax?: number): void {
     this.lists?.lanes.begin()
     this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerPassMax / sortedMax
     this.moved = 0
     this.metQuick = false
-    this.settleAttempts(machine)
+    this.settleAttempts(due)
   }
 
   /** Removes the admissions of ended attempts, without visiting the others (LIMIT-35). */
-  private takeEnded(machine: Machine): LeasedAdmission[] {
-    if (!this.watched.has(machine)) {
+  private takeEnded(due: DueTasks): LeasedAdmission[] {
+    if (!this.watched.has(due)) {
       // A snapshot replaces the machine, and may end any lease without a report.
-      this.watched.add(machine)
+      this.watched.add(due)
       this.changedKeys = [...this.leased.keys()]
-      machine.addLeaseEndListener((key) => {
+      due.leases.endListeners.push((key) => {
         if (this.leased.has(key)) this.changedKeys.push(key)
       })
     }
@@ -193,7 +195,7 @@ export class ResourceQueues {
       const leased = this.leased.get(key)
       if (leased === undefined) continue
       const { task, token } = leased
-      if (machine.leaseTokenOf(task) !== token || machine.isTakenOver(task)) {
+      if (due.machine.leaseTokenOf(task) !== token || due.machine.isTakenOver(task)) {
         this.leased.delete(key)
         ended.push(leased)
       }
@@ -201,16 +203,16 @@ export class ResourceQueues {
     return ended
   }
 
-  private settleAttempts(machine: Machine): void {
+  private settleAttempts(due: DueTasks): void {
     const nowMs = this.monotonicMs()
-    const ended = this.takeEnded(machine)
+    const ended = this.takeEnded(due)
     for (const { key, admission, task, token } of ended) {
-      if (machine.leaseTokenOf(task) === token) {
+      if (due.machine.leaseTokenOf(task) === token) {
         // The receiver has responded and continues asynchronously (LIMIT-12).
         this.leave(admission, 'ANSWERED', nowMs)
         continue
       }
-      const record = machine.readTask(key)
+      const record = due.machine.readTask(key)
       const attempt = record?.attempts.findLast((one) => one.token === token)
       // A snoozed attempt leaves no record, but the host did respond.
       const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
@@ -224,7 +226,7 @@ export class ResourceQueues {
       if (record && attempt && signal === 'ANSWERED')
         this.noteResponse(admission.host, record, attempt, nowMs)
     }
-    if (this.scanSlowAttempts(machine, nowMs) || ended.length > 0) this.onRoom()
+    if (this.scanSlowAttempts(due, nowMs) || ended.length > 0) this.onRoom()
   }
 
   private noteResponse(
@@ -241,7 +243,7 @@ export class ResourceQueues {
   }
 
   /** Reports the slow webhooks of full hosts (LIMIT-33), and returns whether there are any. */
-  private scanSlowAttempts(machine: Machine, nowMs: number): boolean {
+  private scanSlowAttempts(due: DueTasks, nowMs: number): boolean {
     if (this.of !== hosts || nowMs < this.slowScanAtMs) return false
     this.slowScanAtMs = nowMs + routeLimits.slowMs / 2
     const slow = this.leased.filter(
@@ -249,7 +251,7 @@ export class ResourceQueues {
         nowMs - admission.atMs >= routeLimits.slowMs && this.breakers.isFull(admission.host),
     )
     for (const { key, admission } of slow) {
-      const task = machine.readTask(key)
+      const task = due.machine.readTask(key)
       const routes = task && this.listRoutes(task, admission.host)
       if (routes?.isBroker === false) this.breakers.noteSlowAttempt(admission, routes, nowMs)
     }
@@ -313,8 +315,8 @@ export class ResourceQueues {
   }
 
   /** A former leader waits only one sweep for a result to be recorded: the shard may be down. */
-  sweepAsFollower(machine: Machine | undefined, session: RunningAttempts): void {
-    if (machine !== undefined) this.settleAttempts(machine)
+  sweepAsFollower(due: DueTasks | undefined, session: RunningAttempts): void {
+    if (due !== undefined) this.settleAttempts(due)
     for (const one of this.leased.filter(({ task, token }) => !session.isExecuting(task, token))) {
       if (one.wasSwept) this.drop(one)
       one.wasSwept = true
@@ -337,18 +339,18 @@ export class ResourceQueues {
     else this.hasReturnedTwice = true
   }
 
-  audit(machine: Machine, isFull: boolean): void {
+  audit(due: DueTasks, isFull: boolean): void {
     const { leased, lists, of } = this
     assert(!this.hasReturnedTwice, 'DISPATCH-2: a connection is returned once')
     assert(leased.size === this.outstanding.size, 'DISPATCH-2: a lease holds each used connection')
     assert(
-      machine.countWaitLists(of.type) <= (lists?.size ?? 0),
+      due.lanes.countWaitLists(of.type) <= (lists?.size ?? 0),
       'DISPATCH-3: hosts know who waits',
     )
-    lists?.audit(isFull ? machine.waitLists(of.type) : [])
+    lists?.audit(isFull ? due.lanes.waitLists(of.type) : [])
     if (!isFull) return
     const changed = new Set(this.changedKeys)
-    const tokens = new Map(Array.from(machine.leases(), ({ key, token }) => [key, token]))
+    const tokens = new Map(Array.from(due.machine.leases(), ({ key, token }) => [key, token]))
     for (const { key, token } of leased.values()) {
       const willEnd = tokens.get(key) === token || changed.has(key)
       assert(willEnd, 'DISPATCH-2: the end of a lease frees its connection', () => key)
@@ -380,33 +382,33 @@ export class ResourceQueues {
    * Returns the start condition that holds back tasks whose host is full, and takes an admission
    * for each task that starts.
    */
-  condition(machine: () => Machine): StartCondition {
+  condition(due: () => DueTasks): StartCondition {
     return {
       waitListFor: (task, asOfMs) => {
         // A task that is too late to start makes no attempt, so it need not wait.
-        const host = isTooLateToStart(task, asOfMs, machine().level) ? '' : this.hostOf(task)
-        return host === '' ? undefined : this.findWaitList(task, host, machine())
+        const host = isTooLateToStart(task, asOfMs, due().machine.level) ? '' : this.hostOf(task)
+        return host === '' ? undefined : this.findWaitList(task, host, due())
       },
       acquire: (task, asOfMs) => {
-        if (!isTooLateToStart(task, asOfMs, machine().level)) this.acquire(task)
+        if (!isTooLateToStart(task, asOfMs, due().machine.level)) this.acquire(task)
       },
     }
   }
 
   /** Returns the list on which the task must wait for its host, or undefined if it may start. */
-  private findWaitList(task: TaskRecord, host: string, ready: Machine): string | undefined {
+  private findWaitList(task: TaskRecord, host: string, due: DueTasks): string | undefined {
     const nowMs = this.monotonicMs()
     const route = this.findRoute(task, host)
     const waitList = this.waitListOf(task, host, route)
     const target = this.breakers.findBottleneck(host, nowMs, route)
     let room = this.breakers.roomAt(host, nowMs, route)
     // Free capacity is reserved for tasks that have waited.
-    if (room >= 1 && !ready.wasReleased(task.key)) {
-      room -= ready.releasedCount(waitList)
+    if (room >= 1 && !due.lanes.wasReleased(task.key)) {
+      room -= due.lanes.releasedCount(waitList)
       room -= this.lists?.lanes.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
     }
     const hasRoom = room >= 1
-    if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
+    if (hasRoom && !this.wouldOvertake(task, waitList, due)) return undefined
     // A blocked route will not have room soon, however fast the rest of its host is.
     const weight = target === host ? this.computeMoveCost(host, nowMs) : 1
     const isQuick = weight >= quickMoveWeight
@@ -418,8 +420,8 @@ export class ResourceQueues {
   }
 
   /** Releases waiting tasks, and returns the time until the next pass is needed, or Infinity. */
-  release(machine: Machine, limit: number): number {
-    const inMs = this.lists?.release(machine, limit, this.monotonicMs()) ?? Infinity
+  release(due: DueTasks, limit: number): number {
+    const inMs = this.lists?.release(due, limit, this.monotonicMs()) ?? Infinity
     const mayTurnSlow = this.of === hosts && this.leased.size > 0
     return mayTurnSlow ? Math.min(inMs, routeLimits.slowMs / 2) : inMs
   }
@@ -428,10 +430,10 @@ export class ResourceQueues {
    * Returns whether a task with a fairness key would start ahead of tasks that wait for the same
    * host. That would give its key more than its fair share (LIMIT-15).
    */
-  private wouldOvertake(task: TaskRecord, waitList: string, ready: Machine): boolean {
+  private wouldOvertake(task: TaskRecord, waitList: string, due: DueTasks): boolean {
     const fairnessKey = buildDueExtra(task)?.fairnessKey ?? ''
-    if (fairnessKey === '' || ready.wasReleased(task.key)) return false
-    return ready.parkedCount(waitList) > 0 || ready.releasedCount(waitList) > 0
+    if (fairnessKey === '' || due.lanes.wasReleased(task.key)) return false
+    return due.lanes.parkedCount(waitList) > 0 || due.lanes.releasedCount(waitList) > 0
   }
 
   /**
@@ -478,9 +480,9 @@ export class ResourceQueues {
    * Called when the entry with the grants was applied or has failed. Releases the admissions of
    * tasks that got no lease.
    */
-  settleGrants(machine: Machine): void {
+  settleGrants(due: DueTasks): void {
     for (const { key, admission, task } of this.planned.values()) {
-      const token = machine.leaseTokenOf(task)
+      const token = due.machine.leaseTokenOf(task)
       if (token === undefined) this.leave(admission, 'NONE', this.monotonicMs())
       else this.leased.set(key, { key, admission, task, token })
     }

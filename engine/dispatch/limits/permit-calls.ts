@@ -6,7 +6,7 @@
 // Permits travel only in the answers, so both sides always agree on what has been handed out. If
 // the coordinator has something to hand out, it asks the shard for a report.
 
-import type { Head } from '#machine'
+import type { Head } from '#engine/dispatch/lanes/turns'
 import type { LimitKind, LimitScope } from './limit-view.ts'
 
 export const permitLimits = {

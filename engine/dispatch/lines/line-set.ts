@@ -1,12 +1,12 @@
 // Sorts the tasks that wait for one thing, and describes them as heads for the rule in
-// machine/dispatch/turns.ts. The unit is a "line": tasks that differ only in their due times, so
+// dispatch/lanes/turns.ts. The unit is a "line": tasks that differ only in their due times, so
 // that whatever holds back one of them holds back all. A line enters or leaves a set in
 // logarithmic time, however long it is. A shard's leader has a set for each queue and handler, and
 // the coordinator of limits has sets with the lines of all shards.
 
 import { defined } from '#base/assert'
 import { Heap, type HeapItem } from '#base/heap'
-import { type Head, Rotation, type TurnTaker } from '#machine'
+import { type Head, Rotation, type TurnTaker } from '#engine/dispatch/lanes/turns'
 
 /** If more fairness keys of one priority wait in a set, a single head stands for all of them. */
 export const namedKeysMax = 32

@@ -1,17 +1,17 @@
-// Keeps a shard's due tasks in order while they wait for a worker or a limit. The state machine
-// holds them on its wait lists, and says when one leaves. This index sorts them into lines
+// Keeps a shard's due tasks in order while they wait for a worker or a limit. The lanes
+// keep them on their wait lists, and say when one leaves. This index sorts them into lines
 // (line-set.ts), so that the leader can describe and choose them without reading their records.
-// Only a line is an object. Its tasks are rows of columns, under their ids in the machine.
+// Only a line is an object. Its tasks are rows of columns, under their ids in the lanes.
 
 import { assert } from '#base/assert'
 import { noId, NumberColumn, setElement } from '#base/compact/columns'
 import { SortedSets } from '#base/compact/sorted-sets'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { hostOfTask } from '#engine/shard/task-host'
 import {
   buildDueExtra,
   contentBytes,
   isTooLateToStart,
-  type Machine,
   namespaceOf,
   qualifyQueue,
   type TaskRecord,
@@ -29,7 +29,7 @@ export interface WaitingTask {
 }
 
 export interface WaitingTasksOptions {
-  readonly machine: () => Machine
+  readonly due: () => DueTasks
   readonly agingMsOf: (namespace: string, queue: string) => number
   /** Returns the weight that an operator gave to a key of `namespace/queue`, or 0. */
   readonly weightOf: (queue: string, key: string) => number
@@ -40,7 +40,7 @@ class TaskColumns {
   readonly sets: SortedSets = new SortedSets()
   readonly bytes: NumberColumn = new NumberColumn()
   readonly lines: (TaskLine | undefined)[] = []
-  ids: Machine['heldIds'] | undefined
+  ids: DueTasks['lanes']['ids'] | undefined
 
   describe(id: number): WaitingTask | undefined {
     const { sets, ids } = this
@@ -161,7 +161,7 @@ export class WaitingTasks {
   readonly #listeners: LineListener[] = []
   /** The due times of the latest tasks that left the front of a line without being reserved. */
   readonly #withdrawnMs: number[] = []
-  #machine: Machine | undefined
+  #due: DueTasks | undefined
 
   constructor(options: WaitingTasksOptions) {
     this.#options = options
@@ -173,12 +173,12 @@ export class WaitingTasks {
 
   /** Begins again if a snapshot has replaced the machine, whose wait lists are then empty. */
   followMachine(): void {
-    const machine = this.#options.machine()
-    if (machine === this.#machine) return
-    this.#machine = machine
+    const due = this.#options.due()
+    if (due === this.#due) return
+    this.#due = due
     for (const id of this.#columns.lines.keys()) this.remove(id)
-    this.#columns.ids = machine.heldIds
-    machine.setUnholdListener((id) => this.remove(id))
+    this.#columns.ids = due.lanes.ids
+    due.lanes.onUnpark = (id) => this.remove(id)
   }
 
   /** Counts the lines of one scope, or of all. */
@@ -228,9 +228,9 @@ export class WaitingTasks {
     const line = this.#lines.get(name) ?? this.#addLine(name, task)
     line.memberCount += 1
     line.ownWeight = weight
-    const machine = this.#options.machine()
-    machine.holdReady(key, waitList)
-    const id = machine.heldIds.find(key)
+    const due = this.#options.due()
+    due.park(key, waitList)
+    const id = due.lanes.ids.find(key)
     const { sets, bytes, lines } = this.#columns
     sets.times.set(id, dueMs)
     sets.numbers.set(id, number)
@@ -247,7 +247,7 @@ export class WaitingTasks {
   reserve(task: WaitingTask, inTurn: TaskLine = task.line): void {
     const { line } = task
     const lineSet = this.#lineSets.get(inTurn.queue)?.get(inTurn.handler ?? '')
-    lineSet?.charge(inTurn, this.#options.machine().clockMs)
+    lineSet?.charge(inTurn, this.#options.due().machine.clockMs)
     line.tasks.remove(task.id)
     this.#reserved.set(task.id, task)
     this.update(line)
@@ -265,7 +265,7 @@ export class WaitingTasks {
   /** Moves the line's first task back to the ready lanes, and returns its key. */
   releaseFirst(line: TaskLine): string | undefined {
     const key = line.tasks.first()?.key
-    if (key !== undefined) this.#options.machine().releaseHeldTask(key)
+    if (key !== undefined) this.#options.due().lanes.releaseKey(key)
     return key
   }
 
@@ -286,23 +286,23 @@ export class WaitingTasks {
   reset(): void {
     for (const map of [this.#reserved, this.#lineCounts, this.#lines, this.#lineSets]) map.clear()
     this.#columns = new TaskColumns()
-    this.#machine = undefined
+    this.#due = undefined
   }
 
   /** `auditLine` checks that a line which needs permits has asked for them. */
   audit(isFull: boolean, auditLine: (line: TaskLine) => void): void {
-    const machine = this.#options.machine()
-    const listCount = machine.countWaitLists('work') + machine.countWaitLists('limit')
+    const due = this.#options.due()
+    const listCount = due.lanes.countWaitLists('work') + due.lanes.countWaitLists('limit')
     assert(listCount > 0 || this.#lines.size === 0, 'DISPATCH-1: a line lies within a wait list')
     if (!isFull) return
-    const keys = [...machine.waitLists('work'), ...machine.waitLists('limit')].flatMap((list) =>
-      machine.listParked(list),
+    const keys = [...due.lanes.waitLists('work'), ...due.lanes.waitLists('limit')].flatMap((list) =>
+      due.lanes.listParked(list),
     )
     const byLine = Map.groupBy(keys, (key) => this.find(key)?.line)
     for (const key of byLine.get(undefined) ?? []) {
       // A job that has missed its start leaves its line first, and its wait list when it expires.
-      const task = machine.peekTask(key)
-      const hasDeadline = task === undefined || isTooLateToStart(task, Infinity, machine.level)
+      const task = due.machine.peekTask(key)
+      const hasDeadline = task === undefined || isTooLateToStart(task, Infinity, due.machine.level)
       assert(
         hasDeadline,
         'DISPATCH-1: a task that needs a worker or a permit is in a line',

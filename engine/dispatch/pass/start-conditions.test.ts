@@ -3,10 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { noShare } from '#engine/machine/dispatch/fair-queue'
-import { ReadyLanes } from '#engine/machine/dispatch/ready'
+import { noShare } from '#engine/dispatch/lanes/fair-queue'
+import { ReadyLanes } from '#engine/dispatch/lanes/ready'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { type TaskRecord, waitListKey } from '#machine'
+import { waitListKey } from '#engine/dispatch/lanes/wait-list'
+import type { TaskRecord } from '#machine'
 import { pauseCondition, type StartCondition, StartConditions } from './start-conditions.ts'
 
 const task = { key: 'work/t', definition: anyDefinition, state: 'PENDING' } as TaskRecord
@@ -41,8 +42,8 @@ test('a pause is over also for a namespace or a key whose name looks like anothe
   const conditions = new StartConditions([pauseCondition(pauses)])
   const ready = new ReadyLanes()
   const lists = {
-    waitLists: ready.waitLists.bind(ready),
-    releaseHeld: (waitList: string, limit: number) => ready.release({ waitList, lane: 0 }, limit),
+    lanes: ready,
+    release: (waitList: string, limit: number) => ready.release({ waitList, lane: 0 }, limit),
   }
   const forWorkers = waitListKey({ type: 'work', queue: 'n/q', handler: '', priority: 0 })
   ready.park('n/job', forWorkers, { lane: 0, share: noShare })

@@ -1,11 +1,13 @@
 // Start conditions are the checks that a due task must pass before the leader grants its lease. A
 // task that fails one is parked on a wait list until that condition releases it. To add a
-// reason to wait, add a type to machine/dispatch/wait-list.ts, and a condition to the list in
+// reason to wait, add a type to dispatch/lanes/wait-list.ts, and a condition to the list in
 // grant-planner.ts.
 //   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { ActivePauses } from '#engine/catalog/active-pauses'
-import type { Machine, TaskRecord, WaitListType } from '#machine'
+import type { WaitListType } from '#engine/dispatch/lanes/wait-list'
+import type { TaskRecord } from '#machine'
 
 export interface StartCondition {
   /** The wait lists that each pass asks `roomAt` about. Events release the others. */
@@ -40,12 +42,12 @@ export class StartConditions {
   }
 
   /** Releases up to `limit` tasks from each wait list. Returns whether more may have room. */
-  release(machine: Pick<Machine, 'waitLists' | 'releaseHeld'>, limit: number): boolean {
+  release(due: Pick<DueTasks, 'lanes' | 'release'>, limit: number): boolean {
     let hasMore = false
     for (const condition of this.conditions) {
-      for (const waitList of condition.types?.flatMap((type) => machine.waitLists(type)) ?? []) {
+      for (const waitList of condition.types?.flatMap((type) => due.lanes.waitLists(type)) ?? []) {
         const room = Math.min(Math.floor(condition.roomAt?.(waitList) ?? 0), limit)
-        if (room >= 1 && machine.releaseHeld(waitList, room) === room) hasMore = true
+        if (room >= 1 && due.release(waitList, room) === room) hasMore = true
       }
     }
     return hasMore

@@ -2,6 +2,7 @@
 // plan with its commands for the leader's next log entry.
 
 import type { Clock } from '#base/clock'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { SchedulerError } from '#engine/kernel/errors'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import type { Command, Machine, Outcome, TaskRecord } from '#machine'
@@ -13,6 +14,7 @@ export interface LeaderContext {
    * Returns the shard's state machine. It is a function because a snapshot replaces the machine.
    */
   readonly machine: () => Machine
+  readonly due: () => DueTasks
   readonly clock: Clock
   /** Runs the leader scheduler soon. */
   readonly requestPass: () => void
@@ -57,17 +59,17 @@ export function mergePlans(parts: readonly (WorkPlan | undefined)[]): WorkPlan |
  * executor (LEADER-2). If the command failed, it requeues the tasks.
  */
 export function settleGrant(
-  machine: Machine,
+  due: DueTasks,
   tasks: readonly TaskRecord[],
   outcome: Outcome | undefined,
   read: (machine: Machine, key: string) => TaskRecord | undefined,
 ): TaskRecord[] {
   if (outcome?.ok !== true) {
-    for (const { key } of tasks) machine.putBackReady(key)
+    for (const { key } of tasks) due.putBackReady(key)
     return []
   }
   return (outcome.granted ?? []).flatMap((position) => {
-    const task = read(machine, tasks[position]?.key ?? '')
+    const task = read(due.machine, tasks[position]?.key ?? '')
     // A later command of the same entry may have cancelled the task.
     return task?.lease === undefined || task.state === 'CANCELLED' ? [] : [task]
   })

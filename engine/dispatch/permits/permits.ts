@@ -12,7 +12,9 @@
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
-import { isWaiting, type Machine, namespaceOf, type TaskRecord, waitListKey } from '#machine'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import { waitListKey } from '#engine/dispatch/lanes/wait-list'
+import { isWaiting, namespaceOf, type TaskRecord } from '#machine'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import { PermitRequestWindow } from './permit-request-window.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
@@ -55,7 +57,7 @@ export interface PermitsOptions {
   readonly firstSequence: number
   readonly view: LimitView
   readonly clock: Clock
-  readonly machine: Machine
+  readonly due: DueTasks
   readonly waiting: WaitingTasks
   readonly homeOf: (namespace: string) => RaftGroupId
   readonly send: (home: RaftGroupId, report: PermitReport) => Promise<PermitAnswer>
@@ -103,7 +105,7 @@ export class Permits {
   stop(): void {
     this.#isStopped = true
     this.#expiry?.cancel()
-    this.#options.machine.setLeaseListener(undefined)
+    this.#options.due.leases.onChange = undefined
     for (const link of this.#links.values()) link.stop()
     for (const line of this.#demands.keys()) {
       line.offeredMax = Infinity
@@ -287,14 +289,14 @@ export class Permits {
 
   /** Reports again whatever a change of the limits concerns. A new leader reports everything. */
   #followView(): void {
-    const { view, machine, homeOf } = this.#options
+    const { view, due, homeOf } = this.#options
     const changed = this.#limits && findChangedScopes(this.#limits, view.summary)
     this.#limits = view.summary
     for (const permit of this.#unspent) permit.renewableUntilMs = 0
-    machine.setLeaseScope((task) => view.hostScopeOf(task))
+    due.leases.setHostScope((task) => view.hostScopeOf(task))
     const noteLease = (scope: LimitScope): void => void this.#leaseChanges.add(scope)
-    machine.setLeaseListener(view.namespaces.size > 0 ? noteLease : undefined)
-    for (const scope of machine.leasesByScope().keys()) noteLease(scope)
+    due.leases.onChange = view.namespaces.size > 0 ? noteLease : undefined
+    for (const scope of due.leases.listScopes()) noteLease(scope)
     for (const namespace of view.namespaces) this.#linkTo(homeOf(namespace))
     for (const link of this.#links.values()) link.uses.touchAll()
     for (const demand of this.#demands.values()) {
@@ -368,9 +370,9 @@ export class Permits {
     // If such tasks have stopped starting here, another node or priority may need the permit.
     const spentAtMs = this.#spentAtMs[demand.line.priority] ?? -Infinity
     if (nowMs - spentAtMs > permitRenewalIdleMsMax) return false
-    const { machine } = this.#options
-    const task = machine.heldAt(key) === undefined ? machine.readTask(key) : undefined
-    if (task === undefined || !isWaiting(task) || task.nextAttemptAtMs > machine.clockMs)
+    const { due } = this.#options
+    const task = due.lanes.waitListOf(key) === undefined ? due.machine.readTask(key) : undefined
+    if (task === undefined || !isWaiting(task) || task.nextAttemptAtMs > due.machine.clockMs)
       return false
     permit.untilMs = Math.min(demand.link.confirmedMs + permitLimits.validMs, renewableUntilMs)
     return nowMs < permit.untilMs
@@ -411,12 +413,12 @@ export class Permits {
    * permits would queue behind it on a busy node, and theirs would expire too.
    */
   #returnToLine(key: string, { handler, queue }: TaskLine): void {
-    const { machine, waiting } = this.#options
-    if (handler !== undefined || machine.heldAt(key) !== undefined) return
-    const task = machine.takeTask(key, machine.clockMs)
+    const { due, waiting } = this.#options
+    if (handler !== undefined || due.lanes.waitListOf(key) !== undefined) return
+    const task = due.takeTask(key, due.machine.clockMs)
     if (task === undefined) return
     const isForWorker = task.definition.extra?.handler !== undefined
-    if (isForWorker) machine.putBackReady(key)
+    if (isForWorker) due.putBackReady(key)
     else waiting.park(task, waitListKey({ type: 'limit', scope: queue }))
   }
 
@@ -483,17 +485,17 @@ export class Permits {
   #linkTo(home: RaftGroupId): Link {
     const known = this.#links.get(home)
     if (known !== undefined) return known
-    const { shard, term, clock, view, machine, send, firstSequence } = this.#options
+    const { shard, term, clock, view, due, send, firstSequence } = this.#options
     const link: Link = new CoordinatorLink({
       clock,
-      uses: new ScopeUses(view, machine),
+      uses: new ScopeUses(view, due),
       send: (report) =>
         send(home, {
           ...report,
           sequence: firstSequence + report.sequence,
           shard,
           term,
-          clockMs: machine.clockMs,
+          clockMs: due.machine.clockMs,
         }),
       onAnswer: (answer) => this.#takeAnswer(link, answer),
       wake: () => this.planReports(),

@@ -4,7 +4,7 @@
 //       its cost does not depend on how many keys wait or run.
 
 import { assert } from '#base/assert'
-import type { Machine } from '#machine'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { LimitScope, LimitView } from '../limits/limit-view.ts'
 import type { ScopeUse } from '../limits/permit-calls.ts'
 
@@ -12,7 +12,7 @@ const unused: ScopeUse = { used: 0, unspent: 0 }
 
 export class ScopeUses {
   readonly #view: LimitView
-  readonly #machine: Machine
+  readonly #due: DueTasks
   /** A planned permit has been spent on a lease whose log entry is still in flight. */
   readonly #permits = {
     unspent: new Map<LimitScope, number>(),
@@ -22,9 +22,9 @@ export class ScopeUses {
   readonly #known = new Map<LimitScope, ScopeUse>()
   readonly #touched = new Set<LimitScope>()
 
-  constructor(view: LimitView, machine: Machine) {
+  constructor(view: LimitView, due: DueTasks) {
     this.#view = view
-    this.#machine = machine
+    this.#due = due
   }
 
   get knownCount(): number {
@@ -97,7 +97,7 @@ export class ScopeUses {
   #measure(scope: LimitScope, hasSlots: boolean): ScopeUse {
     const unspent = this.#permits.unspent.get(scope) ?? 0
     if (!hasSlots) return { used: unspent, unspent }
-    const leased = this.#machine.leasesAt(scope)
+    const leased = this.#due.leases.countAt(scope)
     return { used: unspent + leased + (this.#permits.planned.get(scope) ?? 0), unspent }
   }
 }

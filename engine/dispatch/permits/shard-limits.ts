@@ -7,14 +7,9 @@
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import {
-  isTooLateToStart,
-  isWaitList,
-  type Machine,
-  siblingKey,
-  type TaskRecord,
-  waitListKey,
-} from '#machine'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
+import { isTooLateToStart, siblingKey, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
 import { type TaskLine, type WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import {
@@ -52,7 +47,7 @@ export interface ShardLimitsOptions {
   readonly allowsPermits: () => boolean
   readonly agingMsOf: (namespace: string, queue: string) => number
   readonly clock: Clock
-  readonly machine: () => Machine
+  readonly due: () => DueTasks
   /** Runs the leader scheduler soon. */
   readonly requestPass: () => void
   readonly buckets?: BucketStore
@@ -95,10 +90,10 @@ export class ShardLimits {
   #firstSequence = 0
 
   constructor(options: ShardLimitsOptions) {
-    const { view, machine, agingMsOf } = options
+    const { view, due, agingMsOf } = options
     this.#options = options
     this.view = view
-    this.waiting = new WaitingTasks({ machine, agingMsOf, weightOf: view.weightOf.bind(view) })
+    this.waiting = new WaitingTasks({ due, agingMsOf, weightOf: view.weightOf.bind(view) })
     this.waiting.listen((line) => this.permits?.noteChange(line))
   }
 
@@ -155,13 +150,13 @@ export class ShardLimits {
   readonly condition: StartCondition = {
     waitListFor: (task, asOfMs) => {
       const scopes = this.view.scopesOfTask(task)
-      if (scopes.length === 0 || isTooLateToStart(task, asOfMs, this.#options.machine().level))
+      if (scopes.length === 0 || isTooLateToStart(task, asOfMs, this.#options.due().machine.level))
         return undefined
       if (this.permits?.has(task.key, scopes) === true) return undefined
       return waitListKey({ type: 'limit', scope: siblingKey(task.key, task.definition.queue) })
     },
     acquire: (task, asOfMs) => {
-      if (isTooLateToStart(task, asOfMs, this.#options.machine().level))
+      if (isTooLateToStart(task, asOfMs, this.#options.due().machine.level))
         this.permits?.release(task.key)
       else this.permits?.spend(task.key)
     },
@@ -179,21 +174,21 @@ export class ShardLimits {
     // A task of a limited key had its turn at the host, and lost the connection while it asked. Its
     // permit would expire if it had to wait for the turns of thousands of keys again.
     const place = line?.isEmpty === true && this.#usesRequestWindow(line) ? 'apart' : 'byAge'
-    this.#options.machine().holdReady(key, waitList, keepsPermit ? place : undefined)
+    this.#options.due().park(key, waitList, keepsPermit ? place : undefined)
     if (line === undefined || keepsPermit) return
     // The rest of the line is held back too, and should not need a permit each to find that out.
     for (let i = 0; i < followersMax; i += 1) this.waiting.releaseFirst(line)
   }
 
   #parkInLine(task: TaskRecord, waitList: string): void {
-    const machine = this.#options.machine()
-    const from = machine.releasedFrom(task.key)
+    const due = this.#options.due()
+    const from = due.lanes.releasedFrom(task.key)
     this.waiting.park(task, waitList)
     const line = this.waiting.find(task.key)?.line
     if (line?.memberCount !== 1 || !this.#usesRequestWindow(line)) return
     this.permits?.requestWindow.noteNewLine()
-    if (machine.releasedCount(waitList) > permitHoldersMax)
-      machine.prioritizePermitHolder(waitList, line.priority, from)
+    if (due.lanes.releasedCount(waitList) > permitHoldersMax)
+      due.lanes.prioritizePermitHolder(waitList, line.priority, from)
   }
 
   /** Returns whether only the line's own key limits it (LIMIT-34). */
@@ -217,7 +212,7 @@ export class ShardLimits {
   }
 
   #lead(term: number, allowsPermits: boolean): void {
-    const { shard, shardCount, view, clock, machine, requestPass, call } = this.#options
+    const { shard, shardCount, view, clock, due, requestPass, call } = this.#options
     const homes = new Map<string, RaftGroupId>()
     const homeOf = (namespace: string): RaftGroupId => {
       if (!allowsPermits) return shard
@@ -232,7 +227,7 @@ export class ShardLimits {
       clock,
       requestPass,
       homeOf,
-      machine: machine(),
+      due: due(),
       waiting: this.waiting,
       firstSequence: this.#firstSequence,
       send: (home, report) => call(home, 'permits', report, permitLimits.timeoutMs),

@@ -10,11 +10,13 @@
 //   TURN-6. Within a priority, a lane set that has had no start for a while goes before the others.
 
 import { defined } from '#base/assert'
-import { type Head, type Machine, type TaskRecord, Turns } from '#machine'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import { type Head, Turns } from '#engine/dispatch/lanes/turns'
+import type { TaskRecord } from '#machine'
 
 /** The leader of a shard, as the other shards of its node see it. */
 export interface Contender {
-  readonly machine: () => Machine
+  readonly due: () => DueTasks
   readonly agingMsOf: (task: TaskRecord) => number
   /** Returns false if the shard cannot grant leases, so that no room must be left for it. */
   readonly canGrant: () => boolean
@@ -53,7 +55,7 @@ export class LaneTurns {
     let seen: number | undefined
     for (const { shard, waitList } of this.laneSets) {
       if (!shard.canGrant()) continue
-      for (const lane of shard.machine().lanesInUse(waitList)) {
+      for (const lane of shard.due().lanesInUse(waitList)) {
         seen ??= lane
         if (lane !== seen) return true
       }
@@ -100,7 +102,7 @@ export class LaneTurns {
     const counts = new Map<number, number>()
     for (const laneSet of this.laneSets) {
       const { shard, waitList, sinceMs } = laneSet
-      const lanes = laneSet === own || shard.canGrant() ? shard.machine().lanesInUse(waitList) : []
+      const lanes = laneSet === own || shard.canGrant() ? shard.due().lanesInUse(waitList) : []
       for (const lane of sinceMs.keys()) if (!lanes.includes(lane)) sinceMs.delete(lane)
       for (const lane of lanes) {
         if (!sinceMs.has(lane)) sinceMs.set(lane, nowMs - 1)
@@ -163,11 +165,11 @@ export class LaneTurns {
     const known = this.#heads.get(lane)
     if (known !== undefined && nowMs < known.untilMs) return known.head
     const laneSets = [...this.laneSets].filter(({ sinceMs }) => sinceMs.has(lane))
-    const clockMs = Math.max(...laneSets.map(({ shard }) => shard.machine().clockMs))
+    const clockMs = Math.max(...laneSets.map(({ shard }) => shard.due().machine.clockMs))
     let first = { dueMs: clockMs, agingMs: Infinity }
     const ageOf = ({ dueMs, agingMs }: typeof first): number => (clockMs - dueMs) / agingMs
     for (const { shard, waitList } of laneSets) {
-      const task = shard.machine().peekLane(lane, waitList)
+      const task = shard.due().peekLane(lane, waitList)
       if (task === undefined) continue
       const other = { dueMs: task.nextAttemptAtMs, agingMs: shard.agingMsOf(task) }
       if (ageOf(other) >= ageOf(first)) first = other
@@ -179,5 +181,5 @@ export class LaneTurns {
 }
 
 function sizeOf({ shard, waitList }: LaneSet, lane: number): number {
-  return shard.machine().laneSize(lane, waitList)
+  return shard.due().lanes.laneSize(lane, waitList)
 }

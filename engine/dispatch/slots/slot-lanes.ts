@@ -26,7 +26,7 @@ export class SlotLanes {
 
   /** Whether one of those shards is still loading its backlog. */
   get isAnyLoading(): boolean {
-    return [...this.#turns.laneSets].some(({ shard }) => isLoadingTimers(shard.machine()))
+    return [...this.#turns.laneSets].some(({ shard }) => isLoadingTimers(shard.due().machine))
   }
 
   /** Must be called when the leadership begins, and `leave` when it ends. */
@@ -47,11 +47,11 @@ export class SlotLanes {
 
   /** Takes up to `limit` tasks, if they belong to the next `room` tasks of all shards. */
   take(limit: number, room: number, asOfMs: number): TaskRecord[] {
-    const machine = this.#laneSet.shard.machine()
-    if (!this.#isContested) return machine.takeReady(limit, asOfMs)
+    const due = this.#laneSet.shard.due()
+    if (!this.#isContested) return due.takeReady(limit, asOfMs)
     const lanes = this.#turns.deal(this.#laneSet, room, this.#nowMs, limit)
     this.#dealt.push(...lanes)
-    return lanes.flatMap((lane) => machine.takeReady(1, asOfMs, lane))
+    return lanes.flatMap((lane) => due.takeReady(1, asOfMs, lane))
   }
 
   /** Ends the turn. Returns whether tasks may have been left behind for those of other shards. */
@@ -59,6 +59,6 @@ export class SlotLanes {
     if (!this.#isContested) return false
     this.#turns.endTurn(this.#laneSet, this.#dealt, this.#nowMs)
     this.#dealt = []
-    return this.#laneSet.shard.machine().readyCount > 0
+    return this.#laneSet.shard.due().readyCount > 0
   }
 }

@@ -5,7 +5,8 @@
 //   ARCHIVE-11. An AT_MOST_ONCE task that was changed starts only once the archive has that change,
 //       or `archiveWaitMsMax` after the change.
 
-import { type TaskRecord, waitListKey, type WaitListType } from '#machine'
+import { waitListKey, type WaitListType } from '#engine/dispatch/lanes/wait-list'
+import type { TaskRecord } from '#machine'
 import type { StartCondition } from '../pass/start-conditions.ts'
 
 /**

@@ -3,7 +3,9 @@
 // priority of a queue has its own wait list, so a job without workers keeps out no other. Tasks
 // leave the list in the turns of their fairness keys.
 
-import { type Machine, parseWaitList, qualifyQueue, type TaskRecord, waitListKey } from '#machine'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import { parseWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
+import { qualifyQueue, type TaskRecord } from '#machine'
 import type { StartCondition } from '../pass/start-conditions.ts'
 import { formatLineScope, type WaitingTasks } from '../lines/waiting-tasks.ts'
 
@@ -12,12 +14,12 @@ const releasedMax = 64
 
 export class Overflow implements StartCondition {
   readonly types = ['overflow'] as const
-  readonly #machine: () => Machine
+  readonly #due: () => DueTasks
   readonly #waiting: WaitingTasks
   #wasFull = false
 
-  constructor(machine: () => Machine, waiting: WaitingTasks) {
-    this.#machine = machine
+  constructor(due: () => DueTasks, waiting: WaitingTasks) {
+    this.#due = due
     this.#waiting = waiting
   }
 
@@ -26,23 +28,23 @@ export class Overflow implements StartCondition {
 
   /** Returns the list on which a taken task must wait instead of joining its line, if any. */
   divert({ key, definition }: TaskRecord): string | undefined {
-    const machine = this.#machine()
+    const due = this.#due()
     this.#wasFull ||= this.#waiting.linesPerScopeMax < Infinity
     if (!this.#wasFull) return undefined
     const queue = qualifyQueue(key, definition.queue)
     const { extra, priority } = definition
     const scope = formatLineScope({ queue, handler: extra?.handler, priority })
     const waitList = waitListKey({ type: 'overflow', scope })
-    if (machine.releasedFrom(key) === waitList) return undefined
+    if (due.lanes.releasedFrom(key) === waitList) return undefined
     // A task must not pass the earlier ones of its line, which may be on the list.
-    const isInUse = machine.parkedCount(waitList) + machine.releasedCount(waitList) > 0
+    const isInUse = due.lanes.parkedCount(waitList) + due.lanes.releasedCount(waitList) > 0
     return isInUse || this.#countFreeLines(scope) <= 0 ? waitList : undefined
   }
 
   roomAt(waitList: string): number {
     const list = parseWaitList(waitList)
     const freeCount = list.type === 'overflow' ? this.#countFreeLines(list.scope) : 0
-    return Math.min(freeCount, releasedMax) - this.#machine().releasedCount(waitList)
+    return Math.min(freeCount, releasedMax) - this.#due().lanes.releasedCount(waitList)
   }
 
   #countFreeLines(scope: string): number {

@@ -9,11 +9,11 @@
 // A retry ends at its maximum age, whatever it waits for (ATTEMPT-7).
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { isWaitList } from '#engine/dispatch/lanes/wait-list'
 import {
   ageBeginsMs,
   computeLatestStartMs,
   isTooOld,
-  isWaitList,
   isTooLateToStart,
   type DueRow,
   type TaskRecord,
@@ -30,7 +30,7 @@ const recheckMs = 60_000
 const sweepFrom = 4_096
 
 export class WaitTimeouts {
-  private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
+  private readonly options: Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'>
   private readonly hosts: ResourceQueues
   /** Timers are only hints: the task's record is checked when one fires. */
   private readonly wheel = new TimingWheel()
@@ -43,14 +43,14 @@ export class WaitTimeouts {
 
   /** Sets the timer for a task that begins to wait in `waitList`. */
   note(task: TaskRecord, waitList: string, asOfMs: number): void {
-    const { level } = this.options.machine()
+    const { level } = this.options.due().machine
     const endMs = isWaitList(waitList, 'host')
       ? computeWaitDeadline(task, asOfMs, level)
       : computeLatestStartMs(task, level)
     if (endMs === Infinity) return
     this.setTimer(task, endMs + 1)
     if (this.wheel.size <= this.sweepAt) return
-    this.wheel.sweep(({ key }) => this.options.machine().heldAt(key) === undefined)
+    this.wheel.sweep(({ key }) => this.options.due().lanes.waitListOf(key) === undefined)
     this.sweepAt = Math.max(sweepFrom, 2 * this.wheel.size)
   }
 
@@ -61,7 +61,7 @@ export class WaitTimeouts {
       this.options.wakeAt(this.options.clock.wallMs() + nextMs - asOfMs)
       return undefined
     }
-    const { level } = this.options.machine()
+    const { level } = this.options.due().machine
     const ended: TaskRecord[] = []
     const notes: string[] = []
     const loading: DueRow[] = []
@@ -69,13 +69,13 @@ export class WaitTimeouts {
       const row = this.wheel.pop(asOfMs)
       if (row === undefined) break
       if (examined === endsPerEntryMax) this.options.wakeAt(this.options.clock.wallMs() + 1)
-      const waitList = this.options.machine().heldAt(row.key)
+      const waitList = this.options.due().lanes.waitListOf(row.key)
       if (waitList === undefined) continue
-      if (this.options.machine().ahead.requestIfOnDisk(row.key)) {
+      if (this.options.due().machine.ahead.requestIfOnDisk(row.key)) {
         loading.push(row)
         continue
       }
-      const task = this.options.machine().readTask(row.key)
+      const task = this.options.due().machine.readTask(row.key)
       if (task === undefined) continue
       const trouble = this.hosts.describeOpenBreaker(waitList)
       if (isTooLateToStart(task, asOfMs, level) || (trouble && isTooOld(task, asOfMs))) {

@@ -20,7 +20,7 @@ export const missedPerEntryMax = 256
 const sweepFrom = 4_096
 
 export class MissedStarts {
-  private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
+  private readonly options: Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'>
   /** Each timer fires just after a deadline on the shard clock. */
   private readonly deadlines = new TimingWheel()
   private scanAtMs = 0
@@ -31,12 +31,12 @@ export class MissedStarts {
   }
 
   note(task: TaskRecord): void {
-    const machine = this.options.machine()
-    const deadlineMs = computeLatestStartMs(task, machine.level)
+    const due = this.options.due()
+    const deadlineMs = computeLatestStartMs(task, due.machine.level)
     if (deadlineMs === Infinity) return
     // Nearly every retry has a deadline that is days away, and finds a worker long before it.
     if (this.deadlines.size >= this.sweepAt) {
-      this.deadlines.sweep(({ key }) => machine.heldAt(key) === undefined)
+      this.deadlines.sweep(({ key }) => due.lanes.waitListOf(key) === undefined)
       this.sweepAt = Math.max(sweepFrom, 2 * this.deadlines.size)
     }
     this.setDeadline(task.key, deadlineMs, task.number)
@@ -68,20 +68,20 @@ export class MissedStarts {
   }
 
   private scan(asOfMs: number): string[] {
-    const machine = this.options.machine()
+    const due = this.options.due()
     const keys = new Set<string>()
     const loading: DueRow[] = []
     while (keys.size + loading.length < missedPerEntryMax) {
       const row = this.deadlines.pop(asOfMs)
       if (row === undefined) break
       // A task that has left its wait list is noted again if it returns.
-      if (machine.heldAt(row.key) === undefined) continue
-      if (machine.ahead.requestIfOnDisk(row.key)) {
+      if (due.lanes.waitListOf(row.key) === undefined) continue
+      if (due.machine.ahead.requestIfOnDisk(row.key)) {
         loading.push(row)
         continue
       }
-      const task = machine.readTask(row.key)
-      if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) keys.add(row.key)
+      const task = due.machine.readTask(row.key)
+      if (task !== undefined && isTooLateToStart(task, asOfMs, due.machine.level)) keys.add(row.key)
     }
     for (const row of loading) this.deadlines.insert(row)
     return [...keys]

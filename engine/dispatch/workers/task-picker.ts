@@ -1,8 +1,10 @@
 // Reserves the waiting tasks that one lease call of a gateway asks for. The gateway has compared
 // the offers of all shards, so its orders say which priority and fairness key each task comes from.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { ActivePauses } from '#engine/catalog/active-pauses'
-import { isTooLateToStart, joinKey, type Machine, type RecordLoader, type Turns } from '#machine'
+import type { Turns } from '#engine/dispatch/lanes/turns'
+import { isTooLateToStart, joinKey, type RecordLoader } from '#machine'
 import type { ShardLimits } from '../permits/shard-limits.ts'
 import type { MissedStarts } from './missed-starts.ts'
 import { unreadableLimits, type UnreadableTasks } from './unreadable-tasks.ts'
@@ -15,7 +17,7 @@ import { itemBytes } from '../pass/work-plan.ts'
 const looksMax = 1_000
 
 export interface TaskPickerOptions {
-  readonly machine: Machine
+  readonly due: DueTasks
   readonly rows?: RecordLoader | undefined
   readonly limits: Pick<ShardLimits, 'waiting' | 'permits'>
   readonly pauses: Pick<ActivePauses, 'pausedScopeOf'>
@@ -56,7 +58,7 @@ export class TaskPicker {
   }
 
   #reserveOne(order: WorkOrder, pick: WorkPick | undefined): WaitingTask | undefined {
-    const { machine, limits, pauses, unreadable, asOfMs } = this.#options
+    const { due, limits, pauses, unreadable, asOfMs } = this.#options
     for (; !this.isCut; this.#lookCount += 1) {
       const head = pick === undefined ? this.#chooseHead(order) : this.#findHead(order, pick)
       // Each handler's set keeps its own turns, and the key may have an older task in another.
@@ -66,8 +68,8 @@ export class TaskPicker {
       if (task === undefined) return undefined
       // A record that is on disk is loaded once its task is reserved, and checked before the grant.
       const isOnDisk = this.#options.rows?.wouldBlock('task', task.key) === true
-      const record = isOnDisk ? undefined : machine.readTask(task.key)
-      if (record === undefined ? !isOnDisk : isTooLateToStart(record, asOfMs, machine.level)) {
+      const record = isOnDisk ? undefined : due.machine.readTask(task.key)
+      if (record === undefined ? !isOnDisk : isTooLateToStart(record, asOfMs, due.machine.level)) {
         // The task stays on its wait list until MissedStarts ends it.
         if (record !== undefined) this.#options.starts.note(record)
         limits.waiting.remove(task.id)
@@ -75,7 +77,7 @@ export class TaskPicker {
       }
       const paused = pauses.pausedScopeOf(task.key, task.line.queueId, task.line.concurrencyKey)
       if (paused !== undefined) {
-        if (machine.takeTask(task.key, asOfMs)) machine.holdReady(task.key, paused)
+        if (due.takeTask(task.key, asOfMs)) due.park(task.key, paused)
         continue
       }
       // If the offered task is gone, another shard may have an older one than this shard's next.

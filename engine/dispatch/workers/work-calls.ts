@@ -4,7 +4,8 @@
 // format.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
-import type { AttemptOutput, Head, TaskRecord } from '#machine'
+import type { Head } from '#engine/dispatch/lanes/turns'
+import type { AttemptOutput, TaskRecord } from '#machine'
 
 /**
  * The lowest session id of a worker. All session ids of node processes are lower, so a worker's

@@ -35,7 +35,7 @@ test('webhooks that fill the executor of the node hold up no worker', async (t) 
   const toWebhook = { extra: undefined }
   for (const id of ['a', 'b', 'c']) await createWork(shard, id, toWebhook)
   await createWork(shard, 'work')
-  await until(() => replica.machine.readyCount > 0 || replica.machine.waitLists().length > 0)
+  await until(() => replica.due.readyCount > 0 || replica.due.lanes.waitLists().length > 0)
   const { waiting } = await matcher.await({
     interests,
     leases: [],

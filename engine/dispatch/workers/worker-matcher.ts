@@ -9,16 +9,9 @@ import { overloaded } from '#engine/kernel/errors'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { RowCache } from '#engine/shard/row-cache'
 import { readTaskView } from '#engine/shard/task-view'
-import {
-  type Command,
-  isTooLateToStart,
-  isWaitList,
-  siblingKey,
-  type TaskRecord,
-  timeoutAtMs,
-  Turns,
-  waitListKey,
-} from '#machine'
+import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
+import { Turns } from '#engine/dispatch/lanes/turns'
+import { type Command, isTooLateToStart, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
 import { AttemptTimeouts, buildTimeoutReport } from './attempt-timeouts.ts'
 import { CallQueue, buildRedirectError, type PendingCall } from '../pass/call-queue.ts'
 import type { ResourceQueues } from '../hosts/resource-queues.ts'
@@ -115,8 +108,8 @@ export class WorkerMatcher {
     this.starts = new MissedStarts(options)
     this.timeouts = new AttemptTimeouts(options)
     this.unreadable = new UnreadableTasks((key) => this.options.machine().readTask(key))
-    const { pauses, limits, keys, machine } = options
-    const ofKeys = keys === undefined ? [] : [keys.condition(machine)]
+    const { pauses, limits, keys, due } = options
+    const ofKeys = keys === undefined ? [] : [keys.condition(due)]
     this.conditions = new StartConditions([pauseCondition(pauses), ...ofKeys, limits.condition])
   }
 
@@ -186,13 +179,13 @@ export class WorkerMatcher {
   // ---- called by gateways
 
   async lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
-    const { machine, limits, pauses } = this.options
+    const { machine, due, limits, pauses } = this.options
     const { announcer, unreadable, turns } = this
     const { orders, interests = [] } = request
     if (this.asOfMs === 0 || orders.some(({ picks }) => picks === undefined))
       await this.enqueue(this.passWaiters, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-    const parts = { machine: machine(), limits, pauses, unreadable, turns, starts: this.starts }
+    const parts = { due: due(), limits, pauses, unreadable, turns, starts: this.starts }
     const rows = this.options.rows?.()
     const picker = new TaskPicker({ ...parts, rows, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
@@ -315,7 +308,7 @@ export class WorkerMatcher {
       bytes: granted.reduce((sum, { tasks }) => sum + tasks.length * itemBytes, 0),
       settle: (error, outcomes) => {
         const tasks = granted.flatMap((grant) =>
-          settleGrant(this.options.machine(), grant.tasks, outcomes[grant.at], readTaskView),
+          settleGrant(this.options.due(), grant.tasks, outcomes[grant.at], readTaskView),
         )
         for (const { lease } of tasks) if (lease) this.timeouts.scheduleScan(timeoutAtMs(lease))
         // The entry may have been applied despite the error, so scan for timeouts of its leases.
@@ -331,14 +324,15 @@ export class WorkerMatcher {
     const { key, line } = reserved
     const { waiting, permits } = this.options.limits
     const machine = this.options.machine()
-    const task = waiting.find(key) === reserved ? machine.takeTask(key, asOfMs) : undefined
+    const due = this.options.due()
+    const task = waiting.find(key) === reserved ? due.takeTask(key, asOfMs) : undefined
     if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) this.park(task)
     else if (task !== undefined) {
       const waitList = this.conditions.admit(task, asOfMs)
       if (waitList === undefined) return task
       if (isWaitList(waitList, 'limit')) this.park(task)
       else {
-        machine.holdReady(key, waitList)
+        due.park(key, waitList)
         this.parkLine(line, waitList, asOfMs)
       }
     }
@@ -348,10 +342,10 @@ export class WorkerMatcher {
 
   /** A pause or a throttled key applies to a whole line, so no worker need try its other tasks. */
   private parkLine(line: TaskLine, waitList: string, asOfMs: number): void {
-    const machine = this.options.machine()
+    const due = this.options.due()
     for (let next = line.tasks.first(); next && this.parksLeft > 0; next = line.tasks.first()) {
       this.parksLeft -= 1
-      if (machine.takeTask(next.key, asOfMs)) machine.holdReady(next.key, waitList)
+      if (due.takeTask(next.key, asOfMs)) due.park(next.key, waitList)
     }
   }
 

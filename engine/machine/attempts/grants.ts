@@ -12,8 +12,7 @@ import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { failIfInDoubt, noteIfSleptThroughLostPeriod } from '../tasks/lost-period.ts'
 import { cancelIfFailureIsOver } from '../tasks/outdated-failures.ts'
-import { isBlockedByOrder } from '../dispatch/ordering-waits.ts'
-import { requeue } from '../dispatch/queue-assignment.ts'
+import { isBlockedByOrder } from '../ordering/ordering-rules.ts'
 import type { SessionRecord, TaskRecord } from '../records/records.ts'
 import { findLiveSession } from './sessions.ts'
 import { failIfOutOfAttempts, failIfSentOnce, isTooLateToStart } from './start-limits.ts'
@@ -36,7 +35,7 @@ export function grantLeases(state: State, command: GrantLeases): Outcome {
     // A successful grant has already removed the key from the ready queue, so only a refused key
     // needs cleaning up.
     if (session !== undefined && tryGrant(state, key, session, command)) granted.push(position)
-    else releaseTakenKey(state, key)
+    else state.listener?.taskConsidered(key)
   })
   if (session === undefined) return { ok: false, code: 'SESSION_NOT_FOUND', version: 0 }
   return { ...ok(0), granted }
@@ -117,7 +116,7 @@ export function expireTasks(state: State, command: ExpireTasks): Outcome {
       expireTask(state, task)
       expired.push(position)
     }
-    releaseTakenKey(state, key)
+    state.listener?.taskConsidered(key)
   }
   return { ...ok(0), granted: expired }
 }
@@ -129,7 +128,7 @@ export function endWaits(state: State, command: EndWaits): Outcome {
     if (task !== undefined && endWait(state, task, command.notes[position] ?? '')) {
       ended.push(position)
     }
-    releaseTakenKey(state, key)
+    state.listener?.taskConsidered(key)
   }
   return { ...ok(0), granted: ended }
 }
@@ -150,14 +149,4 @@ function expireTask(state: State, task: TaskRecord): void {
   if (!hasMissedStartDeadline(task, presentClockMs(state)))
     changeTask(state, task, 'FAILED', (t) => markEnded(state, t, 'MAX_AGE'))
   else changeTask(state, task, 'EXPIRED', (t) => markEnded(state, t, 'START_DEADLINE'))
-}
-
-/**
- * Clears the "taken" mark that the leader put on a key when it proposed this command. If the task
- * is still ready, it returns to the ready queue.
- */
-function releaseTakenKey(state: State, key: string): void {
-  if (!state.ready.clearTaken(key)) return
-  const task = state.tasks.read(key)
-  if (task !== undefined && isReady(task, state.clockMs)) requeue(state.ready, task)
 }

@@ -43,20 +43,19 @@ interface IndexedLease extends LeasedTask {
   readonly scopes: readonly string[]
 }
 
+export interface LeaseListener {
+  leaseAdded(task: TaskRecord, scopes: readonly string[]): void
+  leaseRemoved(lease: LeasedTask, scopes: readonly string[]): void
+}
+
 export class LeaseIndex {
-  /** The leader's limits listen for the scopes whose counts change. */
-  onChange: ((scope: string) => void) | undefined
-  /** These are told the key of each task whose lease ends or is replaced. */
-  readonly endListeners: ((key: string) => void)[] = []
+  listener: LeaseListener | undefined
   readonly #byTask = new SlotMap<number, IndexedLease>()
   readonly #bySession = new Map<number, Set<number>>()
   /**
    * The number of leases in each scope: `namespace/`, `namespace/queue` or `namespace/queue/key`.
    */
   readonly #byScope = new Map<string, number>()
-  /** The leader may count each lease in one more scope; `#alsoAt` records that scope by task. */
-  #scopeOf: (task: TaskRecord) => string | undefined = () => undefined
-  readonly #extraScopeByTask = new Map<number, string>()
   readonly #queues = new QueueNamer()
 
   get byScope(): ReadonlyMap<string, number> {
@@ -80,7 +79,7 @@ export class LeaseIndex {
     const scopes = listScopes(task, this.#queues.buildNames(key, task.definition.queue))
     this.#byTask.set(number, { key, number, sessionId, token, attempt, deadlineMs, scopes })
     for (const scope of scopes) this.#changeCount(scope, 1)
-    this.#addExtraScope(task)
+    this.listener?.leaseAdded(task, scopes)
     const ofSession = this.#bySession.get(sessionId)
     if (ofSession === undefined) this.#bySession.set(sessionId, new Set([number]))
     else ofSession.add(number)
@@ -91,41 +90,16 @@ export class LeaseIndex {
     assert(held !== undefined, 'the lease is in the index', () => task)
     this.#byTask.delete(task)
     for (const scope of held.scopes) this.#changeCount(scope, -1)
-    const also = this.#extraScopeByTask.get(task)
-    if (also !== undefined) this.#changeCount(also, -1)
-    this.#extraScopeByTask.delete(task)
     const ofSession = this.#bySession.get(held.sessionId)
     ofSession?.delete(task)
     if (ofSession?.size === 0) this.#bySession.delete(held.sessionId)
-    for (const listener of this.endListeners) listener(held.key)
+    this.listener?.leaseRemoved(held, held.scopes)
   }
 
   #changeCount(scope: string, change: number): void {
     const count = this.countAt(scope) + change
     if (count === 0) this.#byScope.delete(scope)
     else this.#byScope.set(scope, count)
-    this.onChange?.(scope)
-  }
-
-  #addExtraScope(task: TaskRecord): void {
-    const scope = this.#scopeOf(task)
-    if (scope === undefined) return
-    this.#extraScopeByTask.set(task.number, scope)
-    this.#changeCount(scope, 1)
-  }
-
-  /** Replaces the function that names each lease's extra scope. Reads every leased task. */
-  setExtraScope(
-    scopeOf: (task: TaskRecord) => string | undefined,
-    read: (key: string) => TaskRecord | undefined,
-  ): void {
-    for (const scope of this.#extraScopeByTask.values()) this.#changeCount(scope, -1)
-    this.#extraScopeByTask.clear()
-    this.#scopeOf = scopeOf
-    for (const { key } of this.#byTask.values()) {
-      const task = read(key)
-      if (task !== undefined) this.#addExtraScope(task)
-    }
   }
 
   listSessions(): number[] {

@@ -35,7 +35,7 @@ export function rewindClock(state: State): Outcome {
   mix(state.stateHash, presentMs)
   // The queues of due tasks may stay, because each of their tasks is checked when it is taken.
   state.dueCounts = new DueCounts()
-  state.order.lastDueMs = presentMs
+  state.listener?.clockRewound()
   return ok(0)
 }
 

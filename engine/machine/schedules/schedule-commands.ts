@@ -29,7 +29,6 @@ import {
   wasCreated,
   withRequest,
 } from '../tasks/idempotency.ts'
-import { putBackSchedule } from '../dispatch/leader-view.ts'
 import { isContentInDoubt, reviseTask } from '../tasks/revisions.ts'
 import { isRuleActive } from '../level.ts'
 import { keepsPause } from '../pause-rule.ts'
@@ -92,17 +91,9 @@ export function stepSchedule(state: State, { key, step }: StepSchedule): Outcome
   if (schedule === undefined) return notFound
   const isTaken = !schedule.paused && isCurrent(schedule, step)
   if (isTaken) applyStep(state, schedule, step)
-  releaseTakenSchedule(state, key)
+  state.listener?.scheduleConsidered(key)
   const { version } = schedule
   return isTaken ? ok(version) : { ok: false, code: 'STALE_OCCURRENCE', version }
-}
-
-/**
- * Clears the "taken" mark that the leader put on a due schedule when it proposed this command. If
- * the schedule is still due, it is queued again.
- */
-function releaseTakenSchedule(state: State, key: string): void {
-  if (state.dueSchedules.clearTaken(key)) putBackSchedule(state, key)
 }
 
 /** Returns whether the step was computed for the schedule's current state (SCHEDULE-4). */
@@ -376,7 +367,7 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
     if (refused === undefined && isRuleActive(state, 'idleResumesAreRemembered')) {
       rememberWithoutChange(state, schedule, command.requestHash)
     }
-    releaseTakenSchedule(state, command.key)
+    state.listener?.scheduleConsidered(command.key)
     return refused ?? ok(schedule.version, true)
   }
   const { atMs, catchUp, isManual, requestHash: hash } = command
@@ -395,7 +386,7 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
   })
   startBufferedRuns(state, schedule)
   updateScheduleEnd(state, schedule)
-  releaseTakenSchedule(state, command.key)
+  state.listener?.scheduleConsidered(command.key)
   return ok(schedule.version)
 }
 
@@ -439,7 +430,7 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
   const { version } = schedule
   const refused = refuseIfVersionDiffers(schedule, expectedVersion)
   if (refused !== undefined) {
-    releaseTakenSchedule(state, key)
+    state.listener?.scheduleConsidered(key)
     return refused
   }
   if (!cancelsRuns) withdrawJitteredRuns(state, schedule)

@@ -6,7 +6,7 @@ import type { State } from '../state.ts'
 import { differsFromRecord } from '../timers/clock.ts'
 
 export function createPaging(state: State): Paging {
-  const { timers, ready, order, tasks } = state
+  const { timers, order, tasks } = state
   return {
     removals: { RETENTION: timers.unreadRemovals, RESERVATION: timers.unreadReservations },
     removalWheels: { RETENTION: timers.removal, RESERVATION: timers.expiry },
@@ -18,13 +18,6 @@ export function createPaging(state: State): Paging {
     },
     timers,
     listOrderedTimes: (untilMs, limit) => order.listFirstTimes(untilMs, limit),
-    lanes: ready.storage,
-    countDue: () => ready.ids.size,
-    countListed: () =>
-      [ready.ids, order, ...timers.fireWheels].reduce((sum, { size }) => sum + size, 0),
-    listKeyColumns: () => [ready.ids, ...timers.fireWheels].map(({ keys }) => keys),
-    isQueued: (key) => ready.has(key),
-    dequeue: (key) => ready.leave(key),
     countCached: () => tasks.cleanCount,
   }
 }

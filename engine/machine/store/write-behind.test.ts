@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { Command } from '../command.ts'
 import { createMachine } from '../create-machine.ts'
 import { emptyShardMeta } from '../records/records.ts'
@@ -13,6 +14,7 @@ import { anyDefinition } from '../testing/plain-definition.ts'
 test('a task that is cancelled and flushed during a load gives up its turn', () => {
   const records = new MemoryRecords()
   const machine = createMachine({ records, meta: emptyShardMeta })
+  const due = new DueTasks(machine)
   const applyAndFlush = (command: Command): void => {
     machine.apply({ index: machine.appliedIndex + 1, term: 1 }, { atMs: 1, commands: [command] })
     records.write(machine.takeChanges())
@@ -28,6 +30,6 @@ test('a task that is cancelled and flushed during a load gives up its turn', () 
   machine.addLoaded(timers)
   machine.endLoad()
   applyAndFlush({ type: 'AdvanceClock', clockMs: 20, sparesSessions: false })
-  machine.collectDue(Infinity)
-  assert.equal(machine.takeReady(2)[0]?.key, 'n/b')
+  due.collectDue(Infinity)
+  assert.equal(due.takeReady(2)[0]?.key, 'n/b')
 })

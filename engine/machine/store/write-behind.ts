@@ -5,7 +5,7 @@
 
 import { differsFromRecord } from '../timers/clock.ts'
 import type { ChangeSet, DueRow, RecordChange } from '../machine.ts'
-import { registerOrder } from '../dispatch/ordering-waits.ts'
+import { registerOrder } from '../ordering/ordering-rules.ts'
 import type { ShardMeta } from '../records/records.ts'
 import type { State } from '../state.ts'
 import { isTimerOf, timerOfReservation, timerOfSchedule, timerOfTask } from '../tasks/task-rules.ts'

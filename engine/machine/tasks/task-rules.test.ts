@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AssertionFailure } from '#base/assert'
 import { createPrng } from '#base/prng'
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { Command, ScheduleStep } from '../command.ts'
 import { createMachine } from '../create-machine.ts'
 import { emptyShardMeta } from '../records/records.ts'
@@ -78,13 +79,14 @@ test('a row from before there was a lane of work leads there', () => {
   const [row] = records.dueRows(0, Infinity)
   assert.ok(row !== undefined)
   const later = createMachine({ records, meta: records.meta })
+  const due = new DueTasks(later)
   later.beginLoad(10_000)
   later.addLoaded([{ ...row, priority: definition.priority }])
   later.endLoad()
-  assert.equal(later.collectDue(10, 5_000), 1)
-  assert.deepEqual(later.takeReady(10, 5_000), [])
+  assert.equal(due.collectDue(10, 5_000), 1)
+  assert.deepEqual(due.takeReady(10, 5_000), [])
   assert.deepEqual(
-    later.takeWork(10, 5_000).map(({ key }) => key),
+    due.takeWork(10, 5_000).map(({ key }) => key),
     ['n/a'],
   )
 })
@@ -92,6 +94,7 @@ test('a row from before there was a lane of work leads there', () => {
 // If this broke, a task's record of attempts and requests would grow without bound.
 test('a record keeps the last attempts, texts and idempotency records only', () => {
   const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
+  const due = new DueTasks(machine)
   machine.beginLoad(10 ** 9)
   machine.endLoad()
   const retry = { ...definition.retry, maxAttempts: 0 }
@@ -135,7 +138,7 @@ test('a record keeps the last attempts, texts and idempotency records only', () 
   )
   assert.equal(task.attempts[0]?.error, 'x'.repeat(511), 'no half character is kept')
   assert.equal(task.attempts[0]?.response.length, 1_024)
-  machine.checkInvariants()
+  due.checkInvariants()
 })
 
 // If this breaks, a flush is too small or too large, or an evicted record changes what happens.
@@ -204,20 +207,20 @@ test('a late run starts by the agreed clock, whatever the proposer shows', () =>
 
 // If this broke, a follower would keep every task queued that ended before its timer was processed.
 test('what an old timer brought to the lanes leaves them with its record', () => {
-  const { machine, ...shell } = followerWith(['n/a', 'n/b', 'n/c'])
+  const { machine, due, ...shell } = followerWith(['n/a', 'n/b', 'n/c'])
   shell.apply({ type: 'CancelTask', key: 'n/a', expectedVersion: 0, requestHash: 0 })
   shell.flushAndForget()
-  machine.collectDue(10)
-  assert.equal(machine.readyCount, 3, 'only its record knows that the task has ended')
+  due.collectDue(10)
+  assert.equal(due.readyCount, 3, 'only its record knows that the task has ended')
   shell.apply({ type: 'AdvanceClock', clockMs: 10_000, sparesSessions: false })
   assert.equal(machine.readTask('n/a'), undefined)
-  assert.equal(machine.readyCount, 2)
+  assert.equal(due.readyCount, 2)
 })
 
 /** Creates a follower with due tasks whose timers have not been processed yet. */
 function followerWith(keys: readonly string[]) {
   const shell = new ModelShell(createPrng(1), { cleanTasksMax: 2, cleanRecordsMax: 2 })
-  const { machine } = shell
+  const { machine, due } = shell
   machine.beginLoad(10 ** 9)
   machine.endLoad()
   let index = 0
@@ -232,5 +235,5 @@ function followerWith(keys: readonly string[]) {
     // The cache holds two tasks, so reading these evicts all others.
     for (const key of keys.toReversed().slice(0, 2)) machine.readTask(key)
   }
-  return { machine, apply, flushAndForget }
+  return { machine, due, apply, flushAndForget }
 }

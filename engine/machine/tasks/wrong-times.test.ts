@@ -26,9 +26,9 @@ test('before finalizing, dates wait for the present, and callbacks and released 
   }
   /** Grants what a leader would take at that time, and returns the ids. */
   const lead = (presentMs: number): string[] => {
-    shell.machine.collectPutAside(100, presentMs)
-    shell.machine.collectDue(100, presentMs)
-    const keys = shell.machine.takeReady(100, presentMs).map(({ key }) => key)
+    shell.due.collectPutAside(100, presentMs)
+    shell.due.collectDue(100, presentMs)
+    const keys = shell.due.takeReady(100, presentMs).map(({ key }) => key)
     apply({ type: 'GrantLeases', sessionId: 1, start: true, keys })
     return keys.map((key) => key.slice('n/'.length)).sort()
   }
@@ -61,5 +61,5 @@ test('before finalizing, dates wait for the present, and callbacks and released 
 
   assert.deepEqual(lead(dateMs - 1), [])
   assert.deepEqual(lead(dateMs), ['dated'])
-  shell.machine.checkInvariants()
+  shell.due.checkInvariants()
 })

@@ -42,7 +42,7 @@ export class Shard {
   apply(command: Command): string {
     const { appliedIndex, clockMs: atMs } = this.shell.machine
     const [outcome] = this.shell.apply(appliedIndex + 1, { atMs, commands: [command] })
-    this.shell.machine.checkInvariants()
+    this.shell.due.checkInvariants()
     return outcome?.ok === false ? (outcome.fault ?? outcome.code) : 'ok'
   }
 

@@ -4,6 +4,7 @@
 
 import { assert } from '#base/assert'
 import type { Prng } from '#base/prng'
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { CommandBatch, Outcome } from '../command.ts'
 import type { TaskTransition } from '../effects/transitions.ts'
 import { createMachine } from '../create-machine.ts'
@@ -14,7 +15,7 @@ import { MemoryRecords } from './memory-records.ts'
 
 export class ModelShell {
   readonly records = new MemoryRecords()
-  machine: Machine
+  due: DueTasks
   readonly #prng: Prng
   readonly #bounds: Partial<Bounds>
   /** The flush in progress. Its changes are first taken, then written, and then confirmed. */
@@ -26,7 +27,11 @@ export class ModelShell {
   constructor(prng: Prng, bounds: Partial<Bounds>) {
     this.#prng = prng
     this.#bounds = bounds
-    this.machine = this.#open()
+    this.due = this.#open()
+  }
+
+  get machine(): Machine {
+    return this.due.machine
   }
 
   apply(index: number, batch: CommandBatch, transitions?: TaskTransition[]): Outcome[] {
@@ -54,22 +59,22 @@ export class ModelShell {
         this.#loadSlice()
         return
       case 4:
-        this.machine.nextDueMs()
+        this.due.nextDueMs()
         return
       case 5:
       case 6:
-        this.machine.collectDue(this.#prng.range(1, 8))
+        this.due.collectDue(this.#prng.range(1, 8))
         return
       case 7:
-        for (const task of [...this.machine.takeReady(3), ...this.machine.takeWork(3)]) {
-          this.machine.putBackReady(task.key)
+        for (const task of [...this.due.takeReady(3), ...this.due.takeWork(3)]) {
+          this.due.putBackReady(task.key)
         }
         return
       case 8:
         this.#readAhead()
         return
       default:
-        for (const { key } of this.machine.takeDueSchedules(3)) this.machine.putBackSchedule(key)
+        for (const { key } of this.due.schedules.take(3)) this.due.schedules.putBack(key)
     }
   }
 
@@ -77,7 +82,7 @@ export class ModelShell {
   restart(): void {
     this.#flush = undefined
     this.#load = undefined
-    this.machine = this.#open()
+    this.due = this.#open()
   }
 
   flushAll(): void {
@@ -90,7 +95,7 @@ export class ModelShell {
     while (this.#load !== undefined) this.#loadSlice()
   }
 
-  #open(): Machine {
+  #open(): DueTasks {
     const machine = createMachine({
       records: this.records,
       meta: this.records.meta,
@@ -98,7 +103,7 @@ export class ModelShell {
     })
     for (const task of this.records.tasks())
       if (holdsLeaseOrOrderingKey(timerOfTask(task))) machine.restoreHolder(task)
-    return machine
+    return new DueTasks(machine)
   }
 
   #readAhead(): void {

@@ -2,6 +2,7 @@
 // could send to the state machine.
 
 import type { Prng } from '#base/prng'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { AttemptResult, Command, CommandBatch } from '../command.ts'
 import { noSession } from '../attempts/leases.ts'
 import { latestLevel } from '../level.ts'
@@ -18,22 +19,24 @@ const scheduleKeys = ['n/s0', 'n/s1']
 const sessionIds = [1, 2, 3]
 
 /** Draws the next entry, looking at the leader's machine as a leader would. */
-export function randomBatch(prng: Prng, leader: Machine): CommandBatch {
-  leader.collectDue(prng.range(0, 6))
+export function randomBatch(prng: Prng, queues: DueTasks): CommandBatch {
+  const leader = queues.machine
+  queues.collectDue(prng.range(0, 6))
   const commands: Command[] = []
-  for (let left = prng.range(1, 6); left > 0; left -= 1) commands.push(randomCommand(prng, leader))
+  for (let left = prng.range(1, 6); left > 0; left -= 1) commands.push(randomCommand(prng, queues))
   const atMs = Math.max(0, leader.clockMs + prng.range(-200, 3_000))
   return { atMs, commands }
 }
 
-function randomCommand(prng: Prng, leader: Machine): Command {
+function randomCommand(prng: Prng, queues: DueTasks): Command {
+  const leader = queues.machine
   switch (prng.range(0, 21)) {
     case 0:
     case 1:
     case 2:
       return {
         type: 'AdvanceClock',
-        clockMs: nextClock(prng, leader),
+        clockMs: nextClock(prng, queues),
         sparesSessions: prng.range(0, 8) === 0,
         ...(leader.appliedIndex % 7 < 2 && { removalsMax: leader.appliedIndex % 7 }),
         ...(leader.appliedIndex % 5 === 0 && {
@@ -50,7 +53,7 @@ function randomCommand(prng: Prng, leader: Machine): Command {
     case 9:
     case 10:
     case 11:
-      return randomGrant(prng, leader)
+      return randomGrant(prng, queues)
     case 12:
     case 13:
     case 14:
@@ -63,7 +66,7 @@ function randomCommand(prng: Prng, leader: Machine): Command {
     case 17:
       return randomEnds(prng)
     default:
-      return randomSchedule(prng, leader)
+      return randomSchedule(prng, queues)
   }
 }
 
@@ -74,9 +77,10 @@ function randomEnds(prng: Prng): Command {
   return { type: 'EndWaits', keys, notes: ['a host', ''] }
 }
 
-function nextClock(prng: Prng, leader: Machine): number {
+function nextClock(prng: Prng, queues: DueTasks): number {
+  const leader = queues.machine
   const from = Math.max(leader.clockMs, startMs)
-  const due = leader.nextDueMs()
+  const due = queues.nextDueMs()
   if (due !== undefined && prng.chance({ numerator: 1, denominator: 2 })) return due
   return Math.max(0, from + prng.pick([-5_000, 0, 1, 1, 10, 200, 3_000, 15_000, 70_000]))
 }
@@ -180,8 +184,9 @@ function randomReservation(prng: Prng): Reservation {
   return maxWaitMs === undefined ? reservation : { ...reservation, maxWaitMs }
 }
 
-function randomGrant(prng: Prng, leader: Machine): Command {
-  const found = [...leader.takeReady(prng.range(0, 4)), ...leader.takeWork(1)]
+function randomGrant(prng: Prng, queues: DueTasks): Command {
+  const leader = queues.machine
+  const found = [...queues.takeReady(prng.range(0, 4)), ...queues.takeWork(1)]
   const keys = found.map((task) => task.key)
   if (prng.chance({ numerator: 1, denominator: 3 })) keys.push(prng.pick(taskKeys))
   const sessionId = prng.pick(sessionIds)
@@ -292,7 +297,8 @@ function randomSession(prng: Prng): Command {
   }
 }
 
-function randomSchedule(prng: Prng, leader: Machine): Command {
+function randomSchedule(prng: Prng, queues: DueTasks): Command {
+  const leader = queues.machine
   const key = prng.pick(scheduleKeys)
   const kind = prng.range(0, 16)
   if (kind === 0)
@@ -314,8 +320,8 @@ function randomSchedule(prng: Prng, leader: Machine): Command {
     })
   }
   if (kind < 9) return randomScheduleCommand(prng, leader, key)
-  leader.collectDue(5)
-  const schedule = leader.takeDueSchedules(1)[0]
+  queues.collectDue(5)
+  const schedule = queues.schedules.take(1)[0]
   if (schedule !== undefined && kind < 14) {
     return { type: 'StepSchedule', key: schedule.key, step: randomStep(prng, leader, schedule) }
   }

@@ -3,6 +3,7 @@
 // tasks. It draws from few ids and names, so that they are often reused.
 
 import type { Prng } from '#base/prng'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { CollectEvent, Command, CommandBatch, NewChild } from '../command.ts'
 import type { Stage, WaitPolicy } from '../records/family-records.ts'
 import type { Machine } from '../machine.ts'
@@ -15,10 +16,11 @@ const rootKeys = ['n/g0', 'n/g1', 'n/g2', ...taskKeys.slice(0, 2)]
 
 export function randomGroupBatch(
   prng: Prng,
-  leader: Machine,
+  queues: DueTasks,
   tasks: readonly TaskRecord[],
 ): CommandBatch {
-  const { atMs, commands } = randomBatch(prng, leader)
+  const leader = queues.machine
+  const { atMs, commands } = randomBatch(prng, queues)
   const members = tasks.filter(({ extra }) => extra?.family ?? extra?.collected)
   const aimed = commands.map((command) => retargetCommand(prng, command, members, leader))
   const own = randomGroupCommand(prng, leader, members)

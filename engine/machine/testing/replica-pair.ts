@@ -119,7 +119,7 @@ export function playRandomly(
   // The leader is still empty, so there are no tasks to add when the bound moves (COUNT-2).
   leader.machine.dueCounts.untilMs = Infinity
   for (let step = 0; step < entriesPerSeed; step += 1) {
-    const batch = draw(prng, leader.machine)
+    const batch = draw(prng, leader.due)
     propose(world, batch)
     afterEntry(world.log.at(-1) as Entry)
     if (maybe(prng, 2)) leader.disturb()
@@ -129,8 +129,8 @@ export function playRandomly(
       catchUpReplica(world, prng.range(0, 3))
     }
     if (maybe(prng, 30)) replica.restart()
-    if (maybe(prng, 20)) leader.machine.checkInvariants()
-    if (maybe(prng, 20)) replica.machine.checkInvariants()
+    if (maybe(prng, 20)) leader.due.checkInvariants()
+    if (maybe(prng, 20)) replica.due.checkInvariants()
   }
   catchUpReplica(world, Infinity)
 }
@@ -138,7 +138,7 @@ export function playRandomly(
 export function assertReplicasAgree(world: World): void {
   for (const shell of [world.leader, world.replica]) {
     shell.endLoad()
-    shell.machine.checkInvariants()
+    shell.due.checkInvariants()
     shell.flushAll()
     assertRecordsAreWhole(shell)
     assertAllReadyAreOffered(shell)
@@ -233,32 +233,32 @@ function assertReservationsHold(records: MemoryRecords): void {
 }
 
 /** Checks that the machine offers every ready task to the leader. Any other would wait forever. */
-function assertAllReadyAreOffered({ records, machine }: ModelShell): void {
+function assertAllReadyAreOffered({ records, machine, due }: ModelShell): void {
   if (machine.loadedUntilMs <= machine.clockMs) return
   // No task is still marked as taken, because each entry that the leader proposed has been applied.
-  machine.collectDue(1_000_000)
+  due.collectDue(1_000_000)
   const { clockMs } = machine
   const every = records.tasks()
   const ready = every.filter((task) => isReady(task, clockMs) && isItsTurn(task, every, clockMs))
   const all = 1_000_000
   // `takeReady` moves a worker's task that a stale timer put into the wrong lane, so ask for work
   // twice.
-  const offered = [...machine.takeWork(all), ...machine.takeReady(all), ...machine.takeWork(all)]
+  const offered = [...due.takeWork(all), ...due.takeReady(all), ...due.takeWork(all)]
   assert.deepEqual(
     offered.map((task) => task.key).sort(),
     ready.map((task) => task.key),
   )
-  for (const { key } of offered) machine.putBackReady(key)
-  const due = records.schedules().filter((schedule) => {
+  for (const { key } of offered) due.putBackReady(key)
+  const schedules = records.schedules().filter((schedule) => {
     const dueMs = scheduleDueMs(schedule)
     return dueMs > 0 && dueMs <= machine.clockMs
   })
   assert.deepEqual(
-    machine
-      .takeDueSchedules(1_000)
+    due.schedules
+      .take(1_000)
       .map(({ key }) => key)
       .sort(),
-    due.map(({ key }) => key),
+    schedules.map(({ key }) => key),
     'a due schedule is offered to the leader',
   )
 }
@@ -289,10 +289,10 @@ function runUntilIdle(world: World, shell: ModelShell): void {
   open()
   let busyRound = 0
   for (let round = 0; round < 400; round += 1) {
-    const { machine } = shell
+    const { machine, due } = shell
     const clockMs = machine.clockMs + 100_000
-    machine.collectDue(1_000)
-    const ready = [...machine.takeReady(100), ...machine.takeWork(100)]
+    due.collectDue(1_000)
+    const ready = [...due.takeReady(100), ...due.takeWork(100)]
     const keys = ready.map((task) => task.key)
     const results = machine.leasesOf(sessionId).map((lease) => ({
       task: lease.number,
@@ -316,8 +316,8 @@ function runUntilIdle(world: World, shell: ModelShell): void {
       ],
     })
     if (maybe(world.prng, 3)) shell.disturb()
-    const isIdle = keys.length + results.length + machine.leaseCount + machine.readyCount === 0
-    if (!isIdle || (machine.nextDueMs() ?? Infinity) <= clockMs) busyRound = round
+    const isIdle = keys.length + results.length + machine.leaseCount + due.readyCount === 0
+    if (!isIdle || (due.nextDueMs() ?? Infinity) <= clockMs) busyRound = round
     else if (round > busyRound + 20) return
   }
 }

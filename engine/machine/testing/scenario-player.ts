@@ -3,6 +3,7 @@
 // block is either one query, or commands that form one log entry.
 
 import { assert, defined } from '#base/assert'
+import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { AttemptResult, Command, Outcome } from '../command.ts'
 import { createMachine } from '../create-machine.ts'
 import type { Machine } from '../machine.ts'
@@ -37,12 +38,12 @@ type Verb = (line: Line) => Command
 export class ScenarioPlayer {
   #records = new MemoryRecords()
   #bounds: Partial<Bounds> = {}
-  #machine: Machine
+  #due: DueTasks
   #atMs = 0
   readonly #seen = new Map<string, string>()
 
   constructor() {
-    this.#machine = this.#open()
+    this.#due = this.#open()
   }
 
   play(lines: readonly string[]): string[] {
@@ -66,7 +67,11 @@ export class ScenarioPlayer {
     return [...told, ...this.#describeChangedTasks()]
   }
 
-  #open(): Machine {
+  get #machine(): Machine {
+    return this.#due.machine
+  }
+
+  #open(): DueTasks {
     const machine = createMachine({
       records: this.#records,
       meta: this.#records.meta,
@@ -77,7 +82,7 @@ export class ScenarioPlayer {
     machine.beginLoad(foreverMs)
     machine.addLoaded(this.#records.dueRows(0, foreverMs))
     machine.endLoad()
-    return machine
+    return new DueTasks(machine)
   }
 
   /** Describes the tasks whose description has changed since the last call, sorted by key. */
@@ -106,7 +111,7 @@ export class ScenarioPlayer {
         expiriesPerEntryMax: parseNumberOption(options, 'expiry', 1_000),
         leasesLostPerEntryMax: parseNumberOption(options, 'leases', 1_000),
       }
-      this.#machine = this.#open()
+      this.#due = this.#open()
       return ['ok']
     },
     flush: () => {
@@ -120,14 +125,14 @@ export class ScenarioPlayer {
      * changes are lost.
      */
     restart: () => {
-      this.#machine = this.#open()
-      this.#machine.checkInvariants()
+      this.#due = this.#open()
+      this.#due.checkInvariants()
       return [`at #${this.#machine.appliedIndex} clock=${this.#machine.clockMs}`]
     },
     ready: ({ options }) => {
-      this.#machine.collectDue(1_000)
-      const taken = this.#machine.takeReady(parseNumberOption(options, 'max', 1_000))
-      for (const { key } of taken.toReversed()) this.#machine.putBackReady(key)
+      this.#due.collectDue(1_000)
+      const taken = this.#due.takeReady(parseNumberOption(options, 'max', 1_000))
+      for (const { key } of taken.toReversed()) this.#due.putBackReady(key)
       return [taken.length === 0 ? 'nothing' : taken.map((task) => task.key).join(' ')]
     },
     /** Moves only the proposer's clock. The shard clock does not advance while nothing is due. */
@@ -135,7 +140,7 @@ export class ScenarioPlayer {
       this.#atMs = Number(words[0])
       return [`it is ${this.#atMs}`]
     },
-    next: () => [`due ${this.#machine.nextDueMs() ?? 'never'}`],
+    next: () => [`due ${this.#due.nextDueMs() ?? 'never'}`],
     show: ({ words }) => {
       const key = words[0] as string
       const task = this.#machine.readTask(key)
@@ -154,9 +159,9 @@ export class ScenarioPlayer {
     },
     /** Lists the schedules that are due. */
     due: () => {
-      this.#machine.collectDue(1_000)
-      const taken = this.#machine.takeDueSchedules(1_000).map(({ key }) => key)
-      for (const key of taken) this.#machine.putBackSchedule(key)
+      this.#due.collectDue(1_000)
+      const taken = this.#due.schedules.take(1_000).map(({ key }) => key)
+      for (const key of taken) this.#due.schedules.putBack(key)
       return [taken.length === 0 ? 'nothing' : taken.join(' ')]
     },
     counts: () => {

@@ -23,7 +23,7 @@ import { closeLostPeriod } from '../tasks/lost-period.ts'
 import type { DueRow } from '../machine.ts'
 import { expireSessions, extendLiveSessions } from '../attempts/sessions.ts'
 import { unlinkChild } from '../groups/siblings.ts'
-import { amendFamily, ok, removeTask, type State } from '../state.ts'
+import { amendFamily, ok, removeTask, type State, type StateView } from '../state.ts'
 import { resumeSweep, sweepChildren } from '../groups/cancel-descendants.ts'
 import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule } from '../tasks/task-rules.ts'
 
@@ -80,17 +80,17 @@ function handleExpiredTimer(state: State, row: DueRow, spared?: SparedLeases): b
   return true
 }
 
-function isStaleLease(state: State, row: DueRow): boolean {
+function isStaleLease(state: StateView, row: DueRow): boolean {
   return state.leases.get(row.number)?.deadlineMs !== row.dueMs
 }
 
 /** Whether memory alone shows that a timer is stale. Never reads the disk. */
-export function isKnownStale(state: State, row: DueRow): boolean {
+export function isKnownStale(state: StateView, row: DueRow): boolean {
   return row.kind === 'LEASE' ? isStaleLease(state, row) : differsFromRecord(state, row)
 }
 
 /** Whether the row's record is in memory with another timer, or was removed. */
-export function differsFromRecord(state: State, row: DueRow): boolean {
+export function differsFromRecord(state: StateView, row: DueRow): boolean {
   if (row.kind === 'SCHEDULE') {
     const schedule = state.schedules.readMemory(row.key)
     if (schedule === undefined) return state.schedules.isChanged(row.key)

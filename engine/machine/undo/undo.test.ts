@@ -262,8 +262,9 @@ test('random undos keep tallies and links right, and the replicas equal', () => 
           [removed, linksBefore] = [[], undefined]
       },
       (prng, leader) => {
-        const atMs = leader.clockMs
-        if (leader.level < 12) return { atMs, commands: [{ type: 'RaiseLevel', level: 12 }] }
+        const atMs = leader.machine.clockMs
+        if (leader.machine.level < 12)
+          return { atMs, commands: [{ type: 'RaiseLevel', level: 12 }] }
         if (linksBefore !== undefined) return { atMs, commands: removed.map(undelete) }
         if (prng.range(0, 3) > 0) return randomGroupBatch(prng, leader, [...tasks.values()])
         const build = prng.pick([cancel, uncancel, uncancel, finish, remove])

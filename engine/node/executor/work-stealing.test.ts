@@ -111,6 +111,7 @@ async function start(t: TestContext): Promise<Fixture> {
   const stealing = new WorkStealingSource({
     handle,
     machine: () => replica.machine,
+    due: () => replica.due,
     clock,
     requestPass,
     isFull: () => own.room <= 0,
@@ -415,12 +416,12 @@ test('own tasks come first, and some slots stay free for them (STEAL-4)', async 
 test('stolen tasks are divided among nodes in proportion to their free slots', async (t) => {
   const fixture = await start(t)
   const { source, order } = sourceOf(fixture)
-  const { machine } = fixture.replica
+  const { due } = fixture.replica
   await createTasks(fixture, ['a', 'b', 'c', 'd'])
   const orders = [order(2, 9), order(3, 3)]
   const nowMs = fixture.clock.wallMs()
-  machine.collectDue(10, nowMs)
-  const plan = source.plan(nowMs, (count) => machine.takeReady(count, nowMs))
+  due.collectDue(10, nowMs)
+  const plan = source.plan(nowMs, (count) => due.takeReady(count, nowMs))
   assert.ok(plan !== undefined)
   const commands = [
     commandToFields({ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false }),
@@ -439,12 +440,10 @@ test('a leader with free slots keeps the tasks that did not fit into one entry (
   await createTasks(fixture, ['a'])
   const asked = order(2, 9)
   const nowMs = fixture.clock.wallMs()
-  fixture.replica.machine.collectDue(10, nowMs)
-  source
-    .plan(nowMs, (count) => fixture.replica.machine.takeReady(count, nowMs))
-    ?.settle(undefined, [])
+  fixture.replica.due.collectDue(10, nowMs)
+  source.plan(nowMs, (count) => fixture.replica.due.takeReady(count, nowMs))?.settle(undefined, [])
   assert.equal(await asked, 0)
-  assert.equal(fixture.replica.machine.readyCount, 1)
+  assert.equal(fixture.replica.due.readyCount, 1)
 })
 
 test('a request for tasks gets none if a newer one replaces it or the leader steps down (STEAL-2)', async (t) => {
@@ -476,6 +475,7 @@ function sourceOf(
   const source = new WorkStealingSource({
     handle,
     machine: () => replica.machine,
+    due: () => replica.due,
     clock,
     isFull: () => isFull,
     requestPass: () => {},

@@ -3,7 +3,7 @@
 // the tests in test-cluster/monitoring keep that list complete.
 
 import { X509Certificate } from 'node:crypto'
-import type { Machine } from '#machine'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { ShardSet } from '../replicas/shard-set.ts'
 import type { Refusals } from '#engine/api/access/refusals'
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
@@ -21,7 +21,7 @@ import { MetricsPage, type Sample } from './metrics-page.ts'
 import { addQueueMetrics } from './metrics-queues.ts'
 import { createProblemMetrics } from './metrics-problems.ts'
 import { addRaftMetrics } from './metrics-raft.ts'
-import { handshakeWaitList } from '#machine'
+import { handshakeWaitList } from '#engine/dispatch/lanes/wait-list'
 import type { SchedNode } from '../node.ts'
 
 export interface MetricsSources {
@@ -101,13 +101,12 @@ function addLoad(page: MetricsPage, { background: { load }, shards }: SchedNode)
 function addDispatch(page: MetricsPage, node: SchedNode): void {
   const { shards } = node
   const led = [...shards.locals.values()].filter(({ handle }) => handle.isLeader)
-  const machines = led.map(({ replica }) => replica.machine)
-  const sum = (read: (machine: (typeof machines)[number]) => number): number =>
-    machines.reduce((total, machine) => total + read(machine), 0)
-  const tasks = sum(({ taskCount }) => taskCount)
-  const ready = sum((machine) => machine.readyCount + machine.heldCount(handshakeWaitList))
-  const leases = sum(({ leaseCount }) => leaseCount)
-  const own = sum((machine) => machine.leasesOf(node.sessionId).length)
+  const sum = (read: (due: DueTasks) => number): number =>
+    led.reduce((total, { replica }) => total + read(replica.due), 0)
+  const tasks = sum(({ machine }) => machine.taskCount)
+  const ready = sum((due) => due.readyCount + due.lanes.parkedCount(handshakeWaitList))
+  const leases = sum(({ machine }) => machine.leaseCount)
+  const own = sum(({ machine }) => machine.leasesOf(node.sessionId).length)
   const { running, forOthers, slots } = shards.executing.status()
   const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
   page.counter(
@@ -248,12 +247,12 @@ function tryCertificate(pem: string): X509Certificate[] {
 
 function addBacklog(page: MetricsPage, { locals, backlog }: ShardSet): void {
   const replicas = Array.from(locals.values(), ({ replica }) => replica)
-  const countOnDisk = ({ paging, dirtyCount }: Machine): number =>
-    Math.max(0, paging.countDue() - paging.countCached() - dirtyCount)
+  const countOnDisk = (due: DueTasks): number =>
+    Math.max(0, due.countDue() - due.machine.paging.countCached() - due.machine.dirtyCount)
   page.gauge(
     'schedd_backlog_disk_tasks',
     'Due tasks whose records wait on disk, in all replicas on this node',
-    replicas.reduce((total, { machine }) => total + countOnDisk(machine), 0),
+    replicas.reduce((total, { due }) => total + countOnDisk(due), 0),
   )
   page.gauge(
     'schedd_backlog_sorting_shards',

@@ -200,23 +200,14 @@ function createWorkSources(
   of: Pick<WorkerMatcherOptions, 'requestPass' | 'wakeAt' | 'limits' | 'keys'>,
 ): { readonly work: WorkerMatcher; readonly stealing: WorkStealingSource } {
   const { clock } = shared.node
-  const machine = (): ShardReplica['machine'] => replica.machine
+  const context = { handle, clock, machine: () => replica.machine, due: () => replica.due, ...of }
   const work = new WorkerMatcher({
-    handle,
-    machine,
-    clock,
+    ...context,
     pauses: shared.pauses,
     rows: () => replica.rows,
     random: shared.jitter,
-    ...of,
   })
   const isFull = (): boolean => shared.executing.room <= 0
-  const stealing = new WorkStealingSource({
-    handle,
-    machine,
-    clock,
-    isFull,
-    requestPass: of.requestPass,
-  })
+  const stealing = new WorkStealingSource({ ...context, isFull })
   return { work, stealing }
 }

@@ -103,7 +103,7 @@ export class BacklogWatch implements BackgroundJob {
       // A former leader must drop its lines when a snapshot has replaced their tasks.
       waiting?.followMachine()
       lineCount += waiting?.countLines() ?? 0
-      keyCount += replica.machine.paging.lanes.keyCount
+      keyCount += replica.due.lanes.storage.keyCount
     }
     // Keys have their own limit, since they keep the turns of the tasks that get no line.
     const [lines, keys] = [lineCount / linesMax, keyCount / keysPerLine / linesMax]
@@ -113,7 +113,7 @@ export class BacklogWatch implements BackgroundJob {
       return Math.max(linesPerQueueMin, Math.floor(reserve / shards.size))
     }
     for (const { replica, waiting } of shards.values()) {
-      replica.machine.paging.lanes.keysPerQueueMax = limitAt(keys)
+      replica.due.lanes.storage.keysPerQueueMax = limitAt(keys)
       if (waiting) waiting.linesPerScopeMax = limitAt(lines)
     }
     return Math.max(lines, keys)
@@ -123,9 +123,9 @@ export class BacklogWatch implements BackgroundJob {
   #limitTasks({ tasksMax }: BacklogBudget): number {
     const replicas = Array.from(this.#options.shards.values(), ({ replica }) => replica)
     let [count, keyBytes] = [0, 0]
-    for (const { machine } of replicas) {
-      count += machine.paging.countListed()
-      for (const keys of machine.paging.listKeyColumns()) keyBytes += keys.countBytes()
+    for (const { due } of replicas) {
+      count += due.countListed()
+      for (const keys of due.listKeyColumns()) keyBytes += keys.countBytes()
     }
     const usage = (count + Math.max(0, keyBytes - count * usualKeyBytes) / bytesOf.task) / tasksMax
     const atMs = this.#options.clock.monotonicMs()
@@ -189,11 +189,11 @@ export class BacklogWatch implements BackgroundJob {
     })
   }
 
-  #sampleListedTasks({ machine, handle }: ShardReplica, stride: number): SampledTask[] {
+  #sampleListedTasks({ machine, due, handle }: ShardReplica, stride: number): SampledTask[] {
     // The store's rows do not match the machine while a snapshot is being installed.
     if (handle?.appliedMeta() === undefined) return []
     const { paging } = machine
-    const keys = paging.listKeyColumns().flatMap((one) => one.sample(stride, this.#sampleCount))
+    const keys = due.listKeyColumns().flatMap((one) => one.sample(stride, this.#sampleCount))
     return keys.flatMap((key) => {
       const task = machine.peekTask(key)
       if (task && isWaiting(task) && task.nextAttemptAtMs < paging.timers.boundMs) {
@@ -203,8 +203,8 @@ export class BacklogWatch implements BackgroundJob {
       }
       // A follower lists a task that has ended or was postponed while its timer was being loaded,
       // and would keep it for days. The next tick looks for more of them.
-      if (paging.isQueued(key)) this.#sampled.atMs = -Infinity
-      paging.dequeue(key)
+      if (due.lanes.has(key)) this.#sampled.atMs = -Infinity
+      due.lanes.leave(key)
       return []
     })
   }

@@ -77,7 +77,7 @@ export class DispatchLoop {
     this.#node.clock.soon(() => {
       this.#isWakeScheduled = false
       for (const { scheduler, local } of this.#shards.values()) {
-        const isWaiting = local.replica.machine.readyCount > 0 || scheduler.waitsForResources
+        const isWaiting = local.replica.due.readyCount > 0 || scheduler.waitsForResources
         if (isWaiting) this.#node.wakeups.soon(scheduler)
       }
     })

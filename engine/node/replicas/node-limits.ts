@@ -88,7 +88,7 @@ export class NodeLimits {
       allowsPermits: () => options.allows('permits'),
       agingMsOf: this.#shards.agingMsOf,
       clock,
-      machine: () => replica.machine,
+      due: () => replica.due,
       buckets: new BucketStore({
         clock: options.quorumBoundedClock,
         machine: () => replica.machine,
@@ -149,9 +149,9 @@ export class NodeLimits {
       connectionsAt: (host) => this.connections.describeUse(host),
       hostReasonAt: (host, route) => hosts.reasonAt(host, route),
       receiversOf: (name, wanted) =>
-        hosts.reports.listReceivers(replica.machine, name, this.#options.clock.wallMs(), wanted),
+        hosts.reports.listReceivers(replica.due, name, this.#options.clock.wallMs(), wanted),
       hostDelaysOf: (queue) =>
-        hosts.reports.listHostDelays(replica.machine, queue, this.#options.clock.wallMs()),
+        hosts.reports.listHostDelays(replica.due, queue, this.#options.clock.wallMs()),
     }
   }
 }

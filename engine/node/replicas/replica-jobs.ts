@@ -181,6 +181,7 @@ export function createPrefetcher(
         .filter(({ handle }) => handle.appliedMeta() !== undefined)
         .map(({ replica, handle }) => ({
           machine: replica.machine,
+          due: replica.due,
           rows: replica.rows,
           isLeader: handle.isLeader,
         })),

@@ -1,15 +1,10 @@
 // Computes one shard's statistics for a queue, and combines those of all shards.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { quantileMs, sumHistograms } from '#engine/shard/dispatch-delay'
 import { type QueueRates, rateLimits } from '#engine/shard/queue-rates'
-import {
-  countedStates,
-  isWaitList,
-  joinKey,
-  type Machine,
-  type TaskState,
-  parseWorkerWaitLists,
-} from '#machine'
+import { isWaitList, parseWorkerWaitLists } from '#engine/dispatch/lanes/wait-list'
+import { countedStates, joinKey, type TaskState } from '#machine'
 import { type HostDelay, mergeHostDelays } from '#engine/dispatch/hosts/host-delays'
 import { type BlockReason, toBlockReason, toLimitReason, type WaitSources } from './wait-reason.ts'
 
@@ -37,22 +32,22 @@ export interface ShardQueueStats {
 }
 
 export function computeShardQueueStats(
-  machine: Machine,
+  due: DueTasks,
   { namespace, queue }: QueueStatsQuery,
   known: { readonly rates: QueueRates; readonly reasons: WaitSources },
 ): ShardQueueStats {
-  const { pending, retrying, oldestMs } = machine.dueCounts.read(joinKey(namespace, queue))
-  const forWorkers = parseWorkerWaitLists(machine.waitLists()).filter(
+  const { pending, retrying, oldestMs } = due.machine.dueCounts.read(joinKey(namespace, queue))
+  const forWorkers = parseWorkerWaitLists(due.lanes.waitLists()).filter(
     (list) => list.queue === joinKey(namespace, queue),
   )
   return {
-    counts: machine.countsOf(namespace, queue) ?? [],
+    counts: due.machine.countsOf(namespace, queue) ?? [],
     duePending: pending,
     dueRetrying: retrying,
-    snoozed: machine.countSnoozed(namespace, queue),
+    snoozed: due.machine.countSnoozed(namespace, queue),
     oldestDueMs: Number.isFinite(oldestMs) ? oldestMs : 0,
     rates: known.rates,
-    limitedBy: limitedBy(machine, joinKey(namespace, queue), known.reasons),
+    limitedBy: limitedBy(due, joinKey(namespace, queue), known.reasons),
     handlersWaiting: [...new Set(forWorkers.map(({ handler }) => handler))],
     hostDelays: known.reasons.hostDelaysOf(joinKey(namespace, queue)),
   }
@@ -62,10 +57,10 @@ export function computeShardQueueStats(
  * Lists the reasons why the queue's due tasks are held back. It omits NO_WORKER, because a shard
  * does not know whether workers are connected.
  */
-export function limitedBy(machine: Machine, queue: string, reasons: WaitSources): BlockReason[] {
+export function limitedBy(due: DueTasks, queue: string, reasons: WaitSources): BlockReason[] {
   const found = new Set(reasons.limitWaits(queue).map(toLimitReason))
-  for (const waitList of machine.waitLists()) {
-    if (isWaitList(waitList, 'work') || machine.parkedCount(waitList, queue) === 0) continue
+  for (const waitList of due.lanes.waitLists()) {
+    if (isWaitList(waitList, 'work') || due.lanes.parkedCount(waitList, queue) === 0) continue
     const reason = toBlockReason(waitList, reasons)
     if (reason !== undefined) found.add(reason)
   }

@@ -5,11 +5,13 @@
 //   PROBLEM-2. A response is built from counters, from state that the leader tracks in memory, and
 //       from a bounded number of reads. It says where it is incomplete.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { UnreadableCount } from '#engine/dispatch/workers/unreadable-tasks'
 import { type Clock, nextTurn } from '#base/clock'
 import type { DueCounter } from '#engine/shard/query/due-counter'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import type { QueueRateTracker } from '#engine/shard/queue-rates'
+import { parseWaitList, parseWorkerWaitLists } from '#engine/dispatch/lanes/wait-list'
 import {
   countedStates,
   type DueOfQueue,
@@ -20,9 +22,7 @@ import {
   type MachineEvent,
   namespaceOf,
   parseOccurrenceKey,
-  parseWaitList,
   siblingKey,
-  parseWorkerWaitLists,
 } from '#machine'
 import type { ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
 import { FailureSamples, type QueueSamples } from '#engine/shard/stats/failure-samples'
@@ -104,6 +104,7 @@ export interface QueueDetails extends QueueSamples {
 }
 
 interface ConditionSource extends TaskSource {
+  readonly due: DueTasks
   readonly rates: QueueRateTracker
   readonly reasons: WaitSources
   readonly written: () => Promise<void>
@@ -219,12 +220,12 @@ export class ConditionReader {
     due: ReadonlyMap<string, DueOfQueue> | undefined,
   ): Promise<QueueDetails[]> {
     const samples = (this.samples ??= new FailureSamples())
-    const handlers = countWaitingByHandler(source.machine)
+    const handlers = countWaitingByHandler(source.due)
     const late = rows.filter((row) => row[5] > 0).sort((a, b) => b[5] - a[5])
     const limits = new Map(
       late
         .slice(0, conditionLimits.blockedQueuesMax)
-        .map(([queue]) => [queue, limitedBy(source.machine, queue, source.reasons)]),
+        .map(([queue]) => [queue, limitedBy(source.due, queue, source.reasons)]),
     )
     await samples.refresh(
       source,
@@ -273,12 +274,12 @@ function trackEvent(
 }
 
 /** Counts the tasks that wait for a worker, by `namespace/queue` and handler. */
-function countWaitingByHandler(machine: Machine): Map<string, [string, number][]> {
+function countWaitingByHandler(due: DueTasks): Map<string, [string, number][]> {
   const found = new Map<string, [string, number][]>()
-  for (const { key, queue, handler } of parseWorkerWaitLists(machine.waitLists())) {
+  for (const { key, queue, handler } of parseWorkerWaitLists(due.lanes.waitLists())) {
     const handlers = found.get(queue) ?? []
     found.set(queue, handlers)
-    handlers.push([handler, machine.parkedCount(key)])
+    handlers.push([handler, due.lanes.parkedCount(key)])
   }
   return found
 }
@@ -287,11 +288,11 @@ function countWaitingByHandler(machine: Machine): Map<string, [string, number][]
  * Finds, for each `namespace/queue`, a host with an open circuit breaker that its tasks wait for.
  */
 function findBlockedHosts(
-  { machine, reasons }: ConditionSource,
+  { due, reasons }: ConditionSource,
   isWatched: (queue: string) => boolean,
 ) {
   const found = new Map<string, string>()
-  for (const waitList of machine.waitLists()) {
+  for (const waitList of due.lanes.waitLists()) {
     if (found.size >= conditionLimits.blockedQueuesMax) break
     const list = parseWaitList(waitList)
     if (list.type !== 'host' || reasons.hostReasonAt(list.breaker, list.route) !== 'SILENT')

@@ -1,17 +1,13 @@
 // Explains why a due task has not started. The shard's leader keeps such tasks in wait lists, one
 // for each pause, limit, host and so on, and the reason is derived from the list's name.
 
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { clusterScope } from '#engine/catalog/active-pauses'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import type { ConnectionUse } from '#engine/delivery/host-connections'
 import { hostOfTask } from '#engine/shard/task-host'
-import {
-  joinKey,
-  type Machine,
-  parseWaitList,
-  type TaskRecord,
-  type VisibleTaskState,
-} from '#machine'
+import { parseWaitList } from '#engine/dispatch/lanes/wait-list'
+import { joinKey, type TaskRecord, type VisibleTaskState } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { HostDelay } from '#engine/dispatch/hosts/host-delays'
 import { classifyScope } from '#engine/dispatch/limits/limit-view'
@@ -95,16 +91,13 @@ export function toBlockReason(waitList: string, reasons: WaitSources): BlockReas
 }
 
 /** Counts the due tasks that are held back, by reason. */
-export function countParkedByReason(
-  machine: Machine,
-  reasons: WaitSources,
-): Map<BlockReason, number> {
+export function countParkedByReason(due: DueTasks, reasons: WaitSources): Map<BlockReason, number> {
   const found = new Map<BlockReason, number>()
   const add = (reason: BlockReason | undefined, count: number): void => {
     if (reason !== undefined) found.set(reason, (found.get(reason) ?? 0) + count)
   }
-  for (const list of machine.waitLists())
-    add(toBlockReason(list, reasons), machine.parkedCount(list))
+  for (const list of due.lanes.waitLists())
+    add(toBlockReason(list, reasons), due.lanes.parkedCount(list))
   for (const wait of reasons.limitWaits()) {
     add(toLimitReason(wait), wait.count)
     // Tasks for workers stay on their wait list while a limit holds them back.
@@ -113,10 +106,10 @@ export function countParkedByReason(
   return found
 }
 
-function findReason(machine: Machine, key: string, reasons: WaitSources): BlockReason | undefined {
+function findReason(due: DueTasks, key: string, reasons: WaitSources): BlockReason | undefined {
   const limit = reasons.limitWaitOf(key)
   if (limit !== undefined) return toLimitReason(limit)
-  const waitList = machine.heldAt(key)
+  const waitList = due.lanes.waitListOf(key)
   return waitList === undefined ? undefined : toBlockReason(waitList, reasons)
 }
 
@@ -142,12 +135,12 @@ export interface TaskAhead {
  * Returns why a task is held back, or undefined if it is not due or only needs an executor slot.
  */
 export function findWaitReason(
-  machine: Machine,
+  due: DueTasks,
   task: TaskRecord,
   reasons: WaitSources,
 ): WaitReason | undefined {
-  if (machine.stateOf(task) !== 'READY') return undefined
-  const reason = findReason(machine, task.key, reasons)
+  if (due.machine.stateOf(task) !== 'READY') return undefined
+  const reason = findReason(due, task.key, reasons)
   // Check the host even for a task in no wait list, because most of a busy host's backlog has not
   // been moved to its list yet.
   if (reason === undefined || reason === 'HOST_BUSY') {
@@ -160,13 +153,13 @@ export function findWaitReason(
 
 /** Returns the result of `findWaitReason`, with details that cost further reads. */
 export function explainWaitReason(
-  machine: Machine,
+  due: DueTasks,
   task: TaskRecord,
   reasons: WaitSources,
 ): WaitReason | undefined {
-  const wait = findWaitReason(machine, task, reasons)
-  if (wait?.reason === 'ORDERING') return { ...wait, ahead: findTaskAhead(machine, task) }
-  const list = parseWaitList(machine.heldAt(task.key) ?? '')
+  const wait = findWaitReason(due, task, reasons)
+  if (wait?.reason === 'ORDERING') return { ...wait, ahead: findTaskAhead(due, task) }
+  const list = parseWaitList(due.lanes.waitListOf(task.key) ?? '')
   if (wait === undefined || list.type !== 'host') return wait
   return {
     ...wait,
@@ -174,9 +167,9 @@ export function explainWaitReason(
   }
 }
 
-function findTaskAhead(machine: Machine, task: TaskRecord): TaskAhead | undefined {
-  const ahead = machine.readTask(machine.findOrderBlocker(task) ?? '')
+function findTaskAhead(due: DueTasks, task: TaskRecord): TaskAhead | undefined {
+  const ahead = due.machine.readTask(due.findOrderBlocker(task) ?? '')
   if (ahead === undefined) return undefined
   const { key, lease, nextAttemptAtMs } = ahead
-  return { key, state: machine.stateOf(ahead), atMs: lease?.grantedAtMs ?? nextAttemptAtMs }
+  return { key, state: due.machine.stateOf(ahead), atMs: lease?.grantedAtMs ?? nextAttemptAtMs }
 }

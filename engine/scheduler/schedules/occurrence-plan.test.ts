@@ -225,12 +225,12 @@ test('a schedule that can not be evaluated harms no other, and is logged (SCHEDU
   const nowMs = startMs + 60_000
   commands.push({ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false })
   shell.apply(1, { atMs: startMs, commands })
-  shell.machine.collectDue(100)
+  shell.due.collectDue(100)
   const warned: string[] = []
   const clock = new FrozenClock()
   const driver = new ScheduleDriver({
     allowsOwedRuns: () => true,
-    machine: () => shell.machine,
+    due: () => shell.due,
     clock,
     cache,
     warn: (_, { key }) => warned.push(String(key)),
@@ -242,7 +242,7 @@ test('a schedule that can not be evaluated harms no other, and is logged (SCHEDU
   assert.equal(driver.plan(nowMs).commands.length, 0, 'it is out of the way')
   clock.pass(scheduleDriverLimits.poisonedWaitMs)
   driver.plan(nowMs)
-  assert.equal(shell.machine.takeDueSchedules(1).length, 0, 'and was tried again')
+  assert.equal(shell.due.schedules.take(1).length, 0, 'and was tried again')
   assert.equal(warned.length, 1, 'warned of once for each version')
 })
 

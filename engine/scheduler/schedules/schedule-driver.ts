@@ -5,10 +5,11 @@
 //       It is logged, set aside for a while and retried.
 
 import type { Clock } from '#base/clock'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { ActivePauses } from '#engine/catalog/active-pauses'
 import { setBounded } from '#engine/kernel/caches'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
-import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
+import { lifeOf, type ScheduleRecord } from '#machine'
 import { preparedStepsOf } from './prepared-steps.ts'
 import { type PlannedStep, planStep, type StepBounds, stepLimits } from './occurrence-plan.ts'
 import type { ScheduleCache } from './schedule-times.ts'
@@ -37,7 +38,7 @@ export interface PlannedSchedules {
 }
 
 export interface ScheduleDriverOptions {
-  readonly machine: () => Machine
+  readonly due: () => DueTasks
   readonly clock: Clock
   readonly cache: ScheduleCache
   readonly allowsOwedRuns: () => boolean
@@ -61,14 +62,14 @@ export class ScheduleDriver {
    */
   plan(asOfMs: number, schedulesMax: number = scheduleDriverLimits.schedulesMax): PlannedSchedules {
     const { runsMax, looksMax } = scheduleDriverLimits
-    const machine = this.options.machine()
+    const due = this.options.due()
     const commands: CommandFields[] = []
     const schedules: ScheduleRecord[] = []
     let bytes = 0
     let runs = 0
     let looks = 0
     while (schedules.length < schedulesMax && runs < runsMax && looks < looksMax) {
-      const schedule = machine.takeDueSchedules(1, asOfMs)[0]
+      const schedule = due.schedules.take(1, asOfMs)[0]
       if (schedule === undefined) break
       const plain = planResumeOrRemoval(schedule)
       if (plain !== undefined) {
@@ -93,7 +94,7 @@ export class ScheduleDriver {
     }
     const settle = (error: Error | undefined): void => {
       if (error === undefined) return
-      for (const { key } of schedules) this.options.machine().putBackSchedule(key)
+      for (const { key } of schedules) this.options.due().schedules.putBack(key)
     }
     return { commands, bytes, settle }
   }
@@ -133,7 +134,7 @@ export class ScheduleDriver {
     setBounded(this.poisoned, key, version, scheduleDriverLimits.poisonedLoggedMax)
     // Put the schedule back only after a delay, or the leader would retry it in a busy loop.
     clock.after(scheduleDriverLimits.poisonedWaitMs, () =>
-      this.options.machine().putBackSchedule(key),
+      this.options.due().schedules.putBack(key),
     )
   }
 }

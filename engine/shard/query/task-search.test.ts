@@ -69,7 +69,7 @@ function anyCreate(prng: Prng): Command {
 
 /** Draws random commands of clients, the leader and its executors. */
 function nextCommands(prng: Prng, { replica }: SoloShard, nowMs: number): Command[] {
-  const { machine } = replica
+  const { machine, due } = replica
   const commands: Command[] = [{ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false }]
   commands.push({ type: 'OpenSession', ...session })
   for (let left = prng.range(0, 30); left > 0; left -= 1) commands.push(anyCreate(prng))
@@ -84,9 +84,9 @@ function nextCommands(prng: Prng, { replica }: SoloShard, nowMs: number): Comman
     const { definition } = other
     commands.push({ type: 'UpdateTask', key, expectedVersion: 0, definition, requestHash: 0 })
   }
-  machine.collectDue(1_000)
-  const ready = machine.takeReady(prng.range(0, 12)).map(({ key }) => key)
-  for (const key of ready) machine.putBackReady(key)
+  due.collectDue(1_000)
+  const ready = due.takeReady(prng.range(0, 12)).map(({ key }) => key)
+  for (const key of ready) due.putBackReady(key)
   commands.push({ type: 'GrantLeases', sessionId: 7, start: true, keys: ready })
   const results = machine
     .leasesOf(7)

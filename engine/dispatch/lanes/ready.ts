@@ -14,6 +14,7 @@
 import { assert, defined } from '#base/assert'
 import { noId, NumberColumn } from '#base/compact/columns'
 import { KeyTable } from '#base/compact/key-table'
+import type { RecordLoader, RecordType } from '#machine'
 import { FairQueue, type KeyTasks, LaneStorage, noShare, type Share } from './fair-queue.ts'
 import {
   buildApartGroupName,
@@ -34,6 +35,8 @@ export interface QueuePosition {
   readonly isFirst?: boolean
 }
 
+/** When the first record of a lane is on disk, this many are loaded. */
+const recordsPerLoad = 128
 /** The keys that `promote` has moved take turns like a queue of their own. */
 const promotedShare: Share = { among: '', key: 'promoted', weight: 1 }
 
@@ -43,8 +46,6 @@ export class ReadyLanes {
   readonly storage: LaneStorage = new LaneStorage()
   /** The number of ready keys. */
   size = 0
-  /** Counts the turns that the lanes of jobs have had, which decides whose turn is next. */
-  workTurnCount = 1
   readonly #lanes = new Lanes('', this.storage)
   /** The taken keys, each with the wait list that it had been released from, or ''. */
   readonly #taken = new Map<string, string>()
@@ -57,8 +58,6 @@ export class ReadyLanes {
   #strayKey: string | undefined
   /** Called with the id of each key that leaves a wait list. */
   onUnpark: (id: number) => void = () => {}
-  /** Called for each task's timer that is taken from the timing wheel. */
-  onCollect: ((key: string, dueMs: number) => void) | undefined
 
   has(key: string): boolean {
     return this.ids.find(key) !== noId || this.#taken.has(key)
@@ -72,7 +71,7 @@ export class ReadyLanes {
   }
 
   /** The non-empty lanes, most urgent first, of a wait list or of the ready keys. */
-  lanes(waitList = '', lowest = 0): number[] {
+  list(waitList = '', lowest = 0): number[] {
     return this.#lanesOf(waitList)?.lanes(lowest) ?? []
   }
 
@@ -90,6 +89,20 @@ export class ReadyLanes {
   listNext(lane: number, count: number, waitList = ''): string[] {
     const ids = this.#lanesOf(waitList)?.queue(lane).listNext(count) ?? []
     return ids.map((id) => this.ids.keyOf(id))
+  }
+
+  /** Returns whether a lane's first record is still on disk, and starts to load its front if so. */
+  requestIfOnDisk(
+    loader: RecordLoader | undefined,
+    type: RecordType,
+    lane: number,
+    waitList = '',
+  ): boolean {
+    if (loader?.isCold !== true) return false
+    const key = this.peek(lane, waitList)
+    if (key === undefined || !loader.wouldBlock(type, key)) return false
+    loader.request(type, key, this.listNext.bind(this, lane, recordsPerLoad, waitList))
+    return true
   }
 
   /** Takes the first key of a lane, or returns undefined if the lane is empty. */
@@ -132,6 +145,10 @@ export class ReadyLanes {
   /** Returns the wait list from which a taken key had been released, or ''. */
   releasedFrom(key: string): string {
     return this.#taken.get(key) ?? ''
+  }
+
+  wasReleased(key: string): boolean {
+    return this.releasedFrom(key) !== ''
   }
 
   /** Moves a taken key to the wait list `name`. */

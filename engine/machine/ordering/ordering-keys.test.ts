@@ -29,7 +29,7 @@ function play(seed: number): number {
   let index = 0
   let granted = 0
   for (let step = 0; step < 120; step += 1) {
-    const { atMs, commands } = randomBatch(prng, shell.machine)
+    const { atMs, commands } = randomBatch(prng, shell.due)
     for (const command of commands) {
       if (command.type === 'GrantLeases') shell.flushAll()
       const before = command.type === 'GrantLeases' ? shell.records.tasks() : []
@@ -54,7 +54,7 @@ function play(seed: number): number {
     shell.disturb()
     if (prng.range(0, 20) === 0) shell.restart()
     index = shell.machine.appliedIndex
-    shell.machine.checkInvariants()
+    shell.due.checkInvariants()
   }
   return granted
 }
@@ -92,9 +92,9 @@ test('a task that retries holds up the rest, and one that failed for good does n
     apply({ type: 'CreateTask', key: `n/${id}`, definition, requestHash: 0 })
   }
   const offered = (): string[] => {
-    shell.machine.collectDue(100)
-    const keys = shell.machine.takeReady(10).map(({ key }) => key)
-    for (const key of keys) shell.machine.putBackReady(key)
+    shell.due.collectDue(100)
+    const keys = shell.due.takeReady(10).map(({ key }) => key)
+    for (const key of keys) shell.due.putBackReady(key)
     return keys
   }
   const advance = (clockMs: number): void => {
@@ -135,7 +135,7 @@ test('a task that retries holds up the rest, and one that failed for good does n
   assert.deepEqual(offered(), ['n/third'])
   apply({ type: 'CancelTask', key: 'n/third', expectedVersion: 0, requestHash: 0 })
   assert.deepEqual(offered(), [])
-  shell.machine.checkInvariants()
+  shell.due.checkInvariants()
 })
 
 const done = { ok: true, version: 0, repeated: false } as const

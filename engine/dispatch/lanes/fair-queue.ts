@@ -6,7 +6,7 @@
 
 import { assert, defined } from '#base/assert'
 import { noId, NumberColumn, setElement } from '#base/compact/columns'
-import { QueueGroups } from './queue-groups.ts'
+import { QueueGroups } from './queue-flows.ts'
 import { Rotation, type TurnTaker } from './turns.ts'
 
 /** Says with whom a task takes turns. */

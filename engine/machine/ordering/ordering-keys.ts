@@ -14,8 +14,6 @@ import { SortedSets } from '#base/compact/sorted-sets'
 import type { DueRow, Turn } from '../machine.ts'
 
 export class Order {
-  /** The latest due time of any task that was held behind another. */
-  lastDueMs = 0
   readonly #orderingKeys = new KeyTable()
   /** The set of each ordering key's tasks, by the key's id. The other columns describe tasks. */
   readonly #roots = new NumberColumn()

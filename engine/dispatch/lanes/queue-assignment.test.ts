@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { DueRow } from '../machine.ts'
+import type { DueRow } from '#engine/machine/machine'
 import { enqueue } from './queue-assignment.ts'
 import { ReadyLanes } from './ready.ts'
 

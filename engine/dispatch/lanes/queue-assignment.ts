@@ -1,11 +1,15 @@
 // Decides where a due task is queued: in which lane, and with whom it takes turns there.
 
+import {
+  buildDueExtra,
+  type DueExtra,
+  type DueRow,
+  laneOf,
+  qualifyQueue,
+  type TaskRecord,
+} from '#machine'
 import type { Share } from './fair-queue.ts'
-import type { DueExtra, DueRow } from '../machine.ts'
-import { qualifyQueue } from '../qualified-name.ts'
 import type { QueuePosition, ReadyLanes } from './ready.ts'
-import type { TaskRecord } from '../records/records.ts'
-import { buildDueExtra, laneOf } from '../tasks/task-rules.ts'
 
 /** Queues a task by its timer. `among` is its `namespace/queue`. */
 export function enqueue(ready: ReadyLanes, row: DueRow, among: string): void {
