@@ -41,7 +41,7 @@ import {
 } from './queue-assignment.ts'
 import { ReadyLanes } from './ready.ts'
 import { agedShareOneIn } from './turns.ts'
-import { buildApartGroupName, orderWaitList } from './wait-list.ts'
+import { orderWaitList } from './wait-list.ts'
 
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
 const checkAheadMs = 1_000
@@ -307,7 +307,8 @@ export class DueTasks implements QueueListener {
     if (task === undefined) return this.lanes.forget(key)
     const position = computeParkedPosition(task)
     if (place === 'apart') {
-      const share = { ...position.share, among: buildApartGroupName(position.share.among) }
+      const origin = { type: 'permitted', queue: qualifyQueue(key, task.definition.queue) } as const
+      const share = { ...position.share, origin }
       return this.lanes.park(key, waitList, { ...position, share })
     }
     const first = place === 'byAge' ? this.peekLane(position.lane, waitList) : undefined

@@ -8,7 +8,11 @@ import { listSeeds } from '#seeds'
 import { noShare, type Share } from './fair-queue.ts'
 import { ReadyLanes } from './ready.ts'
 
-const share = (among: string, key: string, weight = 1): Share => ({ among, key, weight })
+const share = (queue: string, key: string, weight = 1): Share => ({
+  origin: { type: 'queue', queue },
+  key,
+  weight,
+})
 
 test('ten tasks of one key wait for ten of the other, not for its hundred thousand', () => {
   const lanes = new ReadyLanes()
@@ -51,7 +55,7 @@ test('a passed turn goes to a released task, and lapses once there is none', () 
 test("an operator's weight counts more than the tasks' own, from the next task on", () => {
   let weight = 0
   const lanes = new ReadyLanes()
-  lanes.storage.weightOf = (among, key) => (among === 'n/q' && key === 'a' ? weight : 0)
+  lanes.storage.weightOf = (queue, key) => (queue === 'n/q' && key === 'a' ? weight : 0)
   const countOfA = (): number => {
     const taken = Array.from({ length: 40 }, () => lanes.take(0) ?? '')
     return taken.filter((key) => key.startsWith('a')).length

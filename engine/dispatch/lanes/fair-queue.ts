@@ -1,38 +1,40 @@
-// The tasks of one lane, in the order in which they leave it. Users' queues take turns, within a
-// queue the fairness keys do (turns.ts), and the tasks of one key leave in the order of arrival.
+// The tasks of one lane, in the order in which they leave it. Flows (origin.ts) take turns, within
+// a flow the fairness keys do (turns.ts), and the tasks of one key leave in the order of arrival.
 // A task is only an id here, which is linked to its neighbours in columns that all lanes share.
 //   READY-5. While two fairness keys of a queue have waiting tasks, they are served in proportion
 //       to their weights.
 
 import { assert, defined } from '#base/assert'
 import { noId, NumberColumn, setElement } from '#base/compact/columns'
-import { QueueGroups } from './queue-flows.ts'
+import { keyOfOrigin, type Origin } from './origin.ts'
+import { QueueFlows } from './queue-flows.ts'
 import { Rotation, type TurnTaker } from './turns.ts'
 
 /** Says with whom a task takes turns. */
 export interface Share {
-  /** The task's `namespace/queue`, or another name under which tasks get a queue's turns. */
-  readonly among: string
+  readonly origin: Origin
   readonly key: string
   /** The number of consecutive turns that the key gets, at least 1. */
   readonly weight: number
 }
 
-export const noShare: Share = { among: '', key: '', weight: 1 }
+export const noShare: Share = { origin: { type: 'queue', queue: '' }, key: '', weight: 1 }
 /** Stands for all fairness keys that found no memory (BACKLOG-2). No user's key looks like it. */
 const overflowKey = '\noverflow'
 
 /** The tasks of one fairness key. */
 export interface KeyTasks extends TurnTaker {
   readonly name: string
-  readonly queue: QueueTasks
+  readonly flow: Flow
   weight: number
   firstId: number
   lastId: number
 }
 
-interface QueueTasks extends TurnTaker {
+/** The tasks of one origin. */
+interface Flow extends TurnTaker {
   readonly name: string
+  readonly origin: Origin
   readonly lane: FairQueue
   readonly keys: Map<string, KeyTasks>
   readonly turns: Rotation<KeyTasks>
@@ -50,7 +52,7 @@ export class LaneStorage {
   /** A queue that has this many keys in a lane gets no further one (BACKLOG-2). */
   keysPerQueueMax: number = Infinity
   /** Returns the operator's override of a fairness key's weight, or 0 if there is none. */
-  weightOf: (among: string, key: string) => number = () => 0
+  weightOf: (queue: string, key: string) => number = () => 0
 }
 
 export class FairQueue {
@@ -58,44 +60,45 @@ export class FairQueue {
   readonly waitList: string
   size = 0
   readonly #storage: LaneStorage
-  readonly #queues = new Map<string, QueueTasks>()
-  readonly #turns = new Rotation<QueueTasks>()
-  /** These queues go next, without using up a turn of their own. */
-  #extraTurns: QueueTasks[] | undefined
+  readonly #flows = new Map<string, Flow>()
+  readonly #turns = new Rotation<Flow>()
+  /** These flows go next, without using up a turn of their own. */
+  #extraTurns: Flow[] | undefined
   /** Few lanes need this index, so it exists only from its first use until the lane is empty. */
-  #groups: QueueGroups | undefined
+  #byQueue: QueueFlows | undefined
 
   constructor(waitList: string, storage: LaneStorage) {
     this.waitList = waitList
     this.#storage = storage
   }
 
-  sizeOf(among: string): number {
-    return this.#queues.get(among)?.count ?? 0
+  sizeOf(origin: Origin): number {
+    return this.#flows.get(keyOfOrigin(origin))?.count ?? 0
   }
 
-  add(id: number, share: Share, isFirst = false): void {
-    const queue = this.#queues.get(share.among) ?? this.#addQueue(share.among, isFirst)
-    const place = queue.keys.get(share.key) ?? this.#addKey(queue, share.key, isFirst)
-    if (share.key !== '')
-      place.weight = this.#storage.weightOf(share.among, share.key) || share.weight
+  add(id: number, { origin, key, weight }: Share, isFirst = false): void {
+    const flow = this.#flows.get(keyOfOrigin(origin)) ?? this.#addFlow(origin, isFirst)
+    const place = flow.keys.get(key) ?? this.#addKey(flow, key, isFirst)
+    if (key !== '')
+      place.weight =
+        (origin.type === 'queue' && this.#storage.weightOf(origin.queue, key)) || weight
     const { firstId, lastId } = place
     this.#link(place, isFirst ? noId : lastId, id)
     this.#link(place, id, isFirst ? firstId : noId)
     setElement(this.#storage.places, id, place)
-    queue.count += 1
+    flow.count += 1
     this.size += 1
   }
 
-  addExtraTurn(among: string): void {
-    const queue = this.#queues.get(among)
-    if (queue !== undefined) (this.#extraTurns ??= []).push(queue)
+  addExtraTurn(origin: Origin): void {
+    const flow = this.#flows.get(keyOfOrigin(origin))
+    if (flow !== undefined) (this.#extraTurns ??= []).push(flow)
   }
 
   /** Gives an extra turn to the tasks of another `namespace/queue`, if there are any. */
   addExtraTurnBeside(queue: string): void {
-    this.#groups ??= new QueueGroups(this.#queues.keys())
-    const other = this.#groups.chooseOther(queue)
+    this.#byQueue ??= new QueueFlows(Array.from(this.#flows.values(), ({ origin }) => origin))
+    const other = this.#byQueue.chooseOther(queue)
     if (other !== undefined) this.addExtraTurn(other)
   }
 
@@ -109,29 +112,29 @@ export class FairQueue {
     const extra = this.#extraTurns?.pop()
     const place = (extra ?? this.#turns.first())?.turns.first()
     if (place === undefined) return noId
-    place.queue.turns.charge(place, place.weight)
-    if (extra === undefined) this.#turns.charge(place.queue, 1)
+    place.flow.turns.charge(place, place.weight)
+    if (extra === undefined) this.#turns.charge(place.flow, 1)
     return place.firstId
   }
 
   remove(id: number): void {
     const { places, previous, next } = this.#storage
     const place = defined(places[id], 'only a waiting task leaves')
-    const { queue } = place
+    const { flow } = place
     places[id] = undefined
     this.#link(place, previous.get(id), next.get(id))
-    queue.count -= 1
+    flow.count -= 1
     this.size -= 1
     if (place.firstId !== noId) return
     this.#storage.keyCount -= 1
-    queue.turns.remove(place)
-    queue.keys.delete(place.name)
-    if (queue.count > 0) return
-    this.#turns.remove(queue)
-    this.#queues.delete(queue.name)
-    this.#groups?.delete(queue.name)
-    if (this.size === 0) this.#groups = undefined
-    this.#extraTurns &&= this.#extraTurns.filter((one) => one !== queue)
+    flow.turns.remove(place)
+    flow.keys.delete(place.name)
+    if (flow.count > 0) return
+    this.#turns.remove(flow)
+    this.#flows.delete(flow.name)
+    this.#byQueue?.delete(flow.origin)
+    if (this.size === 0) this.#byQueue = undefined
+    this.#extraTurns &&= this.#extraTurns.filter((one) => one !== flow)
   }
 
   /** Moves an id ahead of the others with its fairness key, which keeps its turn. */
@@ -143,20 +146,20 @@ export class FairQueue {
 
   /** Guesses the next `count` ids that will be taken. It ignores the weights. */
   listNext(count: number): number[] {
-    const queues = this.#turns.listNext(count)
-    return queues.flatMap(({ turns }) => {
-      const places = turns.listNext(count / queues.length)
-      return places.flatMap((place) => this.#listIds(place, count / queues.length / places.length))
+    const flows = this.#turns.listNext(count)
+    return flows.flatMap(({ turns }) => {
+      const places = turns.listNext(count / flows.length)
+      return places.flatMap((place) => this.#listIds(place, count / flows.length / places.length))
     })
   }
 
   listAll(): number[] {
-    const places = [...this.#queues.values()].flatMap(({ keys }) => [...keys.values()])
+    const places = [...this.#flows.values()].flatMap(({ keys }) => [...keys.values()])
     return places.flatMap((place) => this.#listIds(place, Infinity))
   }
 
   checkInvariants(): void {
-    for (const { keys, count, name } of this.#queues.values()) {
+    for (const { keys, count, name } of this.#flows.values()) {
       const linked = [...keys.values()].flatMap((place) =>
         this.#listIds(place, Infinity).filter((id) => this.#storage.places[id] === place),
       )
@@ -178,10 +181,11 @@ export class FairQueue {
     else this.#storage.previous.set(after, before)
   }
 
-  #addQueue(name: string, isFirst: boolean): QueueTasks {
+  #addFlow(origin: Origin, isFirst: boolean): Flow {
     const [keys, turns] = [new Map<string, KeyTasks>(), new Rotation<KeyTasks>()]
-    const queue = {
-      name,
+    const flow = {
+      name: keyOfOrigin(origin),
+      origin,
       lane: this,
       keys,
       turns,
@@ -190,20 +194,20 @@ export class FairQueue {
       startCount: 0,
       heapIndex: -1,
     }
-    this.#queues.set(name, queue)
-    this.#groups?.add(name)
-    this.#turns.add(queue, isFirst)
-    return queue
+    this.#flows.set(flow.name, flow)
+    this.#byQueue?.add(origin)
+    this.#turns.add(flow, isFirst)
+    return flow
   }
 
-  #addKey(queue: QueueTasks, key: string, isFirst: boolean): KeyTasks {
+  #addKey(flow: Flow, key: string, isFirst: boolean): KeyTasks {
     // Even if there is memory again, the key may have earlier tasks in the overflow.
-    const overflow = queue.keys.get(overflowKey)
+    const overflow = flow.keys.get(overflowKey)
     if (overflow !== undefined) return overflow
-    const name = queue.keys.size < this.#storage.keysPerQueueMax ? key : overflowKey
+    const name = flow.keys.size < this.#storage.keysPerQueueMax ? key : overflowKey
     const place = {
       name,
-      queue,
+      flow,
       weight: 1,
       firstId: noId,
       lastId: noId,
@@ -212,8 +216,8 @@ export class FairQueue {
       heapIndex: -1,
     }
     this.#storage.keyCount += 1
-    queue.keys.set(name, place)
-    queue.turns.add(place, isFirst)
+    flow.keys.set(name, place)
+    flow.turns.add(place, isFirst)
     return place
   }
 }

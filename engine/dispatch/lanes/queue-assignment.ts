@@ -11,9 +11,9 @@ import {
 import type { Share } from './fair-queue.ts'
 import type { QueuePosition, ReadyLanes } from './ready.ts'
 
-/** Queues a task by its timer. `among` is its `namespace/queue`. */
-export function enqueue(ready: ReadyLanes, row: DueRow, among: string): void {
-  ready.add(row.key, row.priority, buildShare(among, row.extra))
+/** Queues a task by its timer. `queue` is its `namespace/queue`. */
+export function enqueue(ready: ReadyLanes, row: DueRow, queue: string): void {
+  ready.add(row.key, row.priority, buildShare(queue, row.extra))
 }
 
 export function enqueueTask(ready: ReadyLanes, task: TaskRecord): void {
@@ -32,6 +32,10 @@ export function computeParkedPosition(task: TaskRecord): QueuePosition {
   return { lane: definition.priority, share, home: laneOf(definition) }
 }
 
-export function buildShare(among: string, extra: DueExtra | undefined): Share {
-  return { among, key: extra?.fairnessKey ?? '', weight: extra?.weight ?? 1 }
+export function buildShare(queue: string, extra: DueExtra | undefined): Share {
+  return {
+    origin: { type: 'queue', queue },
+    key: extra?.fairnessKey ?? '',
+    weight: extra?.weight ?? 1,
+  }
 }

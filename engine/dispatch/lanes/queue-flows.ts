@@ -1,36 +1,36 @@
-// Sorts the groups of a ready lane by the user's queue that their tasks belong to. A queue has one
-// group of its own, and another for each wait list that has released some of its tasks.
+// Sorts the flows of a ready lane by the user's queue that their tasks belong to. A queue has one
+// flow of its own, and another for each wait list that has released some of its tasks.
 
-import { parseQueueOfGroup } from './wait-list.ts'
+import { type Origin, queueOfOrigin } from './origin.ts'
 
-export class QueueGroups {
-  readonly #byQueue = new Map<string, Set<string>>()
+export class QueueFlows {
+  readonly #byQueue = new Map<string, Set<Origin>>()
 
-  constructor(groups: Iterable<string>) {
-    for (const group of groups) this.add(group)
+  constructor(flows: Iterable<Origin>) {
+    for (const flow of flows) this.add(flow)
   }
 
-  add(group: string): void {
-    const queue = parseQueueOfGroup(group)
-    if (queue !== '') this.#byQueue.set(queue, (this.#byQueue.get(queue) ?? new Set()).add(group))
+  add(flow: Origin): void {
+    const queue = queueOfOrigin(flow)
+    if (queue !== '') this.#byQueue.set(queue, (this.#byQueue.get(queue) ?? new Set()).add(flow))
   }
 
-  delete(group: string): void {
-    const queue = parseQueueOfGroup(group)
-    const groups = this.#byQueue.get(queue)
-    groups?.delete(group)
-    if (groups?.size === 0) this.#byQueue.delete(queue)
+  delete(flow: Origin): void {
+    const queue = queueOfOrigin(flow)
+    const flows = this.#byQueue.get(queue)
+    flows?.delete(flow)
+    if (flows?.size === 0) this.#byQueue.delete(queue)
   }
 
-  /** Chooses a group of another queue than `own`. The queues take turns, as do their groups. */
-  chooseOther(own: string): string | undefined {
-    for (const [queue, groups] of this.#byQueue) {
-      const [group] = groups
-      if (queue === own || group === undefined) continue
-      groups.delete(group)
+  /** Chooses a flow of another queue than `own`. The queues take turns, as do their flows. */
+  chooseOther(own: string): Origin | undefined {
+    for (const [queue, flows] of this.#byQueue) {
+      const [flow] = flows
+      if (queue === own || flow === undefined) continue
+      flows.delete(flow)
       this.#byQueue.delete(queue)
-      this.#byQueue.set(queue, groups.add(group))
-      return group
+      this.#byQueue.set(queue, flows.add(flow))
+      return flow
     }
     return undefined
   }

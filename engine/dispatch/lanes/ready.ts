@@ -16,15 +16,8 @@ import { noId, NumberColumn } from '#base/compact/columns'
 import { KeyTable } from '#base/compact/key-table'
 import type { RecordLoader, RecordType } from '#machine'
 import { FairQueue, type KeyTasks, LaneStorage, noShare, type Share } from './fair-queue.ts'
-import {
-  buildApartGroupName,
-  isWaitList,
-  parseQueueOfGroup,
-  parseReleasedGroupName,
-  buildReleasedGroupName,
-  type WaitListType,
-  waitListTypeOf,
-} from './wait-list.ts'
+import { type Origin, queueOfOrigin } from './origin.ts'
+import { isWaitList, queueOfWaitList, type WaitListType, waitListTypeOf } from './wait-list.ts'
 
 export interface QueuePosition {
   readonly lane: number
@@ -38,7 +31,7 @@ export interface QueuePosition {
 /** When the first record of a lane is on disk, this many are loaded. */
 const recordsPerLoad = 128
 /** The keys that `promote` has moved take turns like a queue of their own. */
-const promotedShare: Share = { among: '', key: 'promoted', weight: 1 }
+const promotedShare: Share = { ...noShare, key: 'promoted' }
 
 export class ReadyLanes {
   /** Each ready or parked key has an id. It gets a new one whenever it moves. */
@@ -110,7 +103,7 @@ export class ReadyLanes {
     const id = this.#lanes.queue(lane).takeTurn()
     if (id === noId) return undefined
     const key = this.ids.keyOf(id)
-    this.#taken.set(key, originOf(this.#remove(id)))
+    this.#taken.set(key, findReleaser(this.#remove(id)))
     return key
   }
 
@@ -128,7 +121,7 @@ export class ReadyLanes {
   /** Lets a ready key without a fairness key pass the others of its lane. */
   promote(key: string, lane: number): void {
     const place = this.#placeOf(key)
-    if (place?.name !== '' || place.queue.lane.waitList !== '' || originOf(place) !== '') return
+    if (place?.name !== '' || place.flow.lane.waitList !== '' || findReleaser(place) !== '') return
     this.leave(key)
     this.add(key, lane, promotedShare)
   }
@@ -137,8 +130,8 @@ export class ReadyLanes {
   moveToFront(key: string, mayPass: (first: string) => boolean): boolean {
     const id = this.ids.find(key)
     const place = this.storage.places[id]
-    if (place?.queue.lane.waitList !== '' || !mayPass(this.ids.keyOf(place.firstId))) return false
-    place.queue.lane.moveToFront(id, place)
+    if (place?.flow.lane.waitList !== '' || !mayPass(this.ids.keyOf(place.firstId))) return false
+    place.flow.lane.moveToFront(id, place)
     return true
   }
 
@@ -153,7 +146,7 @@ export class ReadyLanes {
 
   /** Moves a taken key to the wait list `name`. */
   park(key: string, name: string, { lane, share, home = lane, isFirst }: QueuePosition): void {
-    const origin = this.releasedFrom(key)
+    const from = this.releasedFrom(key)
     if (!this.#taken.delete(key)) {
       this.#strayKey = key
       this.leave(key)
@@ -167,12 +160,12 @@ export class ReadyLanes {
     }
     const atWork = isWaitList(name, 'work')
     // Keep the origin, so that the key still counts as released when a worker pulls it.
-    const among = atWork && origin !== '' ? buildReleasedGroupName(origin) : share.among
+    const origin = from === '' ? share.origin : releasedBy(from)
     // Jobs take their turns in their lines.
-    const parkedAs = atWork ? { ...noShare, among } : share
+    const parkedAs = atWork ? { ...noShare, origin } : share
     const id = this.ids.add(key)
     // A key that returns to the same wait list has waited longest, so it goes first.
-    waitList.queue(lane).add(id, parkedAs, isFirst || origin === name)
+    waitList.queue(lane).add(id, parkedAs, isFirst || from === name)
     this.#homes.set(id, home)
   }
 
@@ -185,7 +178,7 @@ export class ReadyLanes {
 
   /** The wait list that holds a key, if any. */
   waitListOf(key: string): string | undefined {
-    return this.#placeOf(key)?.queue.lane.waitList || undefined
+    return this.#placeOf(key)?.flow.lane.waitList || undefined
   }
 
   /** The non-empty wait lists, optionally only those of one type. */
@@ -205,18 +198,16 @@ export class ReadyLanes {
     return (this.#namesByType[type] ??= new Set())
   }
 
-  /**
-   * Counts the keys on a wait list, optionally only those of the group `among` (`namespace/queue`).
-   */
-  parkedCount(waitList: string, among?: string): number {
+  /** Counts the keys on a wait list, optionally only those of one `namespace/queue`. */
+  parkedCount(waitList: string, queue?: string): number {
     const parked = this.#waitLists.get(waitList)
-    if (parked === undefined || among === undefined) return parked?.size ?? 0
-    return parked.sizeOf(among) + parked.sizeOf(buildApartGroupName(among))
+    if (parked === undefined || queue === undefined) return parked?.size ?? 0
+    return parked.sizeOf({ type: 'queue', queue }) + parked.sizeOf({ type: 'permitted', queue })
   }
 
   /** Counts the keys that were released from a wait list and are still in the ready lanes. */
   releasedCount(waitList: string): number {
-    return this.#lanes.sizeOf(buildReleasedGroupName(waitList))
+    return this.#lanes.sizeOf(releasedBy(waitList))
   }
 
   /**
@@ -226,9 +217,8 @@ export class ReadyLanes {
    */
   prioritizePermitHolder(waitList: string, lane: number, from = ''): void {
     const ready = this.#lanes.queue(lane)
-    const group = buildReleasedGroupName(waitList)
-    if (isWaitList(from, 'host')) ready.addExtraTurnBeside(parseQueueOfGroup(group))
-    ready.addExtraTurn(group)
+    if (isWaitList(from, 'host')) ready.addExtraTurnBeside(queueOfWaitList(waitList))
+    ready.addExtraTurn(releasedBy(waitList))
   }
 
   /** Moves up to `limit` keys from one lane of a wait list to the ready lanes; returns how many. */
@@ -247,10 +237,10 @@ export class ReadyLanes {
     if (waitList === undefined) return
     const id = this.ids.find(key)
     const home = this.#homes.get(id)
-    const { name, weight, queue } = this.#remove(id)
+    const { name, weight, flow } = this.#remove(id)
     // A task that has only waited for its predecessor has no capacity reserved.
-    const among = isWaitList(waitList, 'order') ? queue.name : buildReleasedGroupName(waitList)
-    this.add(key, home, { among, key: name, weight })
+    const origin = isWaitList(waitList, 'order') ? flow.origin : releasedBy(waitList)
+    this.add(key, home, { origin, key: name, weight })
   }
 
   /** Takes a parked or ready key; returns whether it was either. */
@@ -258,7 +248,7 @@ export class ReadyLanes {
     const id = this.ids.find(key)
     if (id === noId) return false
     const place = this.#remove(id)
-    this.#taken.set(key, place.queue.lane.waitList === '' ? '' : originOf(place))
+    this.#taken.set(key, place.flow.lane.waitList === '' ? '' : findReleaser(place))
     return true
   }
 
@@ -286,8 +276,9 @@ export class ReadyLanes {
     for (const waitList of this.#waitLists.values()) {
       for (const id of waitList.listAll().reverse()) {
         const [key, home] = [this.ids.keyOf(id), this.#homes.get(id)]
-        const { name, weight, queue } = this.#remove(id)
-        this.add(key, home, { among: parseQueueOfGroup(queue.name), key: name, weight }, true)
+        const { name, weight, flow } = this.#remove(id)
+        const origin = { type: 'queue', queue: queueOfOrigin(flow.origin) } as const
+        this.add(key, home, { origin, key: name, weight }, true)
       }
     }
     this.size = this.#lanes.size
@@ -332,7 +323,7 @@ export class ReadyLanes {
   /** Returns the place in which the id has waited. */
   #remove(id: number): KeyTasks {
     const place = defined(this.storage.places[id], 'READY-2: a key with an id is in a lane')
-    const { lane } = place.queue
+    const { lane } = place.flow
     lane.remove(id)
     this.ids.delete(id)
     if (lane.waitList === '') this.size -= 1
@@ -363,8 +354,8 @@ class Lanes {
     return this.#queues.reduce((sum, queue) => sum + (queue?.size ?? 0), 0)
   }
 
-  sizeOf(among: string): number {
-    return this.#queues.reduce((sum, queue) => sum + (queue?.sizeOf(among) ?? 0), 0)
+  sizeOf(origin: Origin): number {
+    return this.#queues.reduce((sum, queue) => sum + (queue?.sizeOf(origin) ?? 0), 0)
   }
 
   lanes(lowest: number): number[] {
@@ -389,6 +380,10 @@ class Lanes {
 }
 
 /** Returns the wait list from which these tasks were released, or '' if there is none. */
-function originOf({ queue }: KeyTasks): string {
-  return parseReleasedGroupName(queue.name)
+function findReleaser({ flow: { origin } }: KeyTasks): string {
+  return origin.type === 'released' ? origin.waitList : ''
+}
+
+function releasedBy(waitList: string): Origin {
+  return { type: 'released', waitList }
 }

@@ -3,13 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  parseWaitList,
-  parseReleasedGroupName,
-  buildReleasedGroupName,
-  type WaitList,
-  waitListKey,
-} from './wait-list.ts'
+import { parseWaitList, queueOfWaitList, type WaitList, waitListKey } from './wait-list.ts'
 
 const lists: { readonly [T in WaitList['type']]: readonly (WaitList & { type: T })[] } = {
   pause: ['/', 'work/', 'host/limit', 'n/q/work|a'].map((scope) => ({ type: 'pause', scope })),
@@ -27,9 +21,12 @@ test('a wait list is read back from its key, also if its names look like other t
   for (const list of Object.values(lists).flat()) {
     const key = waitListKey(list)
     assert.deepEqual(parseWaitList(key), list)
-    assert.deepEqual(
-      [parseReleasedGroupName(buildReleasedGroupName(key)), parseReleasedGroupName(key)],
-      [key, ''],
-    )
   }
+})
+
+test('a wait list names its queue, unless it spans several', () => {
+  const queues = [...lists.pause, ...lists.host, ...lists.order]
+    .map(waitListKey)
+    .map(queueOfWaitList)
+  assert.deepEqual(queues, ['', '', 'host/limit', 'n/q', 'n/q', ''])
 })

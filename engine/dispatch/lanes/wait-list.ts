@@ -1,9 +1,11 @@
-// A due task that cannot start, for example because its queue is paused, is set aside on a wait
+// A due task that cannot start, for example because its queue is paused, is parked on a wait
 // list, so that the scheduler does not keep trying it. There is one list for each reason, and this
 // file defines the reasons. Elsewhere a list is identified by a string key of the form `type|…`,
 // which only this file builds or parses. A "scope" names what is paused or limited, such as
 // `namespace/queue`. A namespace cannot contain `|`, so a pause can use its scope as its key,
 // without a prefix.
+
+import { joinKey } from '#machine'
 
 /** The reason for a wait. Each `queue` field has the form `namespace/queue`. */
 export type WaitList =
@@ -130,28 +132,10 @@ export function parseWorkerWaitLists(
   })
 }
 
-const releasedPrefix = 'back|'
-
-/**
- * Ready tasks are kept in named groups that take turns to start (fair-queue.ts). When the wait list
- * `key` releases tasks, they become ready in a group of their own, so that they can be counted and
- * traced back to that list. This function builds the group's name.
- */
-export function buildReleasedGroupName(key: string): string {
-  return releasedPrefix + key
-}
-
-/** Names the group of a queue's tasks that are held apart from the others on a wait list. */
-export function buildApartGroupName(queue: string): string {
-  return `${queue}\napart`
-}
-
-/** Reverses `buildReleasedGroupName`. Returns the wait list's key, or '' for any other group. */
-export function parseReleasedGroupName(group: string): string {
-  return group.startsWith(releasedPrefix) ? group.slice(releasedPrefix.length) : ''
-}
-
-/** Returns the `namespace/queue` of a ready group's tasks, or '' if they can be of several. */
-export function parseQueueOfGroup(group: string): string {
-  return /^(?:\w+\|)*([^/|]+\/[^/\n]+)/.exec(group)?.[1] ?? ''
+/** Returns the `namespace/queue` of a wait list's tasks, or '' if they can be of several. */
+export function queueOfWaitList(key: string): string {
+  const list = parseWaitList(key)
+  if ('queue' in list) return list.queue
+  const [namespace, queue] = 'scope' in list ? list.scope.split('/') : []
+  return namespace && queue ? joinKey(namespace, queue) : ''
 }
