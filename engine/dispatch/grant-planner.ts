@@ -187,8 +187,7 @@ export class GrantPlanner {
       if (isTooLateToStart(task, asOfMs, due.machine.level)) expired.push(task.key)
       else granted.push(task)
     }
-    // Older versions stored timers without marking those of worker tasks. Such tasks are only
-    // recognised when they are taken above, so route them now.
+    // A stored timer may not say that its task is a job. Such a job was only recognised above.
     this.#routeWorkerTasks(asOfMs)
     this.#releaseSlots(slots - granted.length)
     return mergePlans([this.#planExpiry(expired), this.#planLeases(granted, startedMs)])

@@ -157,7 +157,7 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
   }
 
   async allowances(request: RequestOf<'allowances'>): Promise<AnswerOf<'allowances'>> {
-    return { allowances: this.limiter().answerAllowances(request) }
+    return this.limiter().answerAllowances(request)
   }
 
   private limiter(): ShardLimits {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Ledger } from '#engine/dispatch/coordinator/ledger'
 import { LineDemand } from '#engine/dispatch/permits/line-demand'
-import { findHome } from '#engine/dispatch/permits/shard-limits'
+import { findHome } from '#engine/dispatch/coordinator/coordination'
 import { apiCodec } from '#proto'
 import { LimitRig } from './limit-rig.ts'
 

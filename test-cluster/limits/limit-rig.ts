@@ -236,7 +236,7 @@ class RigShard {
       const handlers = {
         permits: () => to.limits.answerReport(request as never),
         requestReport: () => to.limits.reportTo(this.#id as RaftGroupId),
-        allowances: () => ({ allowances: to.limits.answerAllowances(request as never) }),
+        allowances: () => to.limits.answerAllowances(request as never),
       }
       this.#rig.carry(this, to, isSafe, () => {
         if (name === 'allowances' && (isOutdated || term !== this.#term)) return

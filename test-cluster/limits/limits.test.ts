@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { refusal } from '#engine/dispatch/coordinator/coordinator'
 import { CoordinatorLink } from '#engine/dispatch/permits/coordinator-link'
 import { ScopeUses } from '#engine/dispatch/permits/scope-uses'
-import { findHome } from '#engine/dispatch/permits/shard-limits'
+import { findHome } from '#engine/dispatch/coordinator/coordination'
 import { listSeeds } from '#seeds'
 import { type Limit, LimitRig } from './limit-rig.ts'
 

@@ -39,7 +39,7 @@ export const limitMutants: readonly Mutant[] = [
     id: 'tokens-not-taken',
     rule: 'LIMIT-4',
     file: 'engine/dispatch/coordinator/ledger.ts',
-    find: 'this.#addTokens(this.#balanceOf(scope), -1)',
+    find: 'this.supply.addTokens(this.#balanceOf(scope), -1, this.#options.view.limitOf(scope))',
     replace: '',
     effect: 'one token starts any number of tasks',
   },

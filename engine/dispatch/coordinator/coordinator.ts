@@ -7,13 +7,13 @@
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
-import { AllowanceClient, type AllowanceRoutes } from '../old-peers/allowance-client.ts'
 import type { BucketStore } from './bucket-store.ts'
 import { Ledger } from './ledger.ts'
 import { classifyScope, type LimitView } from '../limits/limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from '../limits/permit-calls.ts'
 import { PermitQueue } from './permit-queue.ts'
 import { ShardAccount } from './shard-account.ts'
+import type { Supply } from './supply.ts'
 
 export interface CoordinatorOptions {
   readonly view: Pick<LimitView, 'limitOf' | 'version'>
@@ -28,8 +28,7 @@ export interface CoordinatorOptions {
   readonly callShard: (shard: RaftGroupId) => Promise<unknown>
   /** This is called when a silent shard's attempts stop counting towards the limits. */
   readonly onGiveUp?: ((shard: RaftGroupId) => void) | undefined
-  /** This is set if the limits are shared with nodes before 0.8.0. */
-  readonly allowances?: AllowanceRoutes | undefined
+  readonly createSupply?: (ledger: Ledger, serve: () => void) => Supply
 }
 
 export const refusal: PermitAnswer = {
@@ -56,24 +55,13 @@ export class Coordinator {
   #refill: { readonly timer: Timer; readonly atMs: number } | undefined
 
   constructor(options: CoordinatorOptions) {
-    const { clock, shards, allowances } = options
+    const { clock, shards, createSupply } = options
     const ledger = new Ledger({ ...options, isComplete: () => this.#isComplete })
     this.#options = options
     this.#ledger = ledger
     this.#queue = new PermitQueue(ledger, clock)
     for (const shard of shards) this.#accounts.set(shard, new ShardAccount(ledger, this.#queue))
-    if (allowances === undefined) return
-    ledger.allowances = new AllowanceClient({
-      ...allowances,
-      clock,
-      used: (scope) => ledger.countUsed(scope),
-      unspent: (scope) => ledger.countUnspent(scope),
-      waiting: (scope) => ledger.countWaiting(scope),
-      onAllowance: (scopes) => {
-        ledger.wakeAll(scopes)
-        this.serve()
-      },
-    })
+    if (createSupply !== undefined) ledger.supply = createSupply(ledger, () => this.serve())
   }
 
   stop(): void {
@@ -163,7 +151,7 @@ export class Coordinator {
         this.serve()
       })
     }
-    const refillMs = this.#ledger.allowances?.requestAllowances() ?? this.#ledger.nextRefillMs
+    const refillMs = this.#ledger.supply.replenish?.() ?? this.#ledger.nextRefillMs
     this.#planRefill(Math.min(refillMs, this.#queue.nextReleaseMs))
   }
 

@@ -8,7 +8,7 @@
 import { assert } from '#base/assert'
 import type { Clock } from '#base/clock'
 import { Heap, type HeapItem } from '#base/heap'
-import type { AllowanceClient } from '../old-peers/allowance-client.ts'
+import { type SuppliedScope, type Supply, supplyWholeLimits } from './supply.ts'
 import { type BucketStore, isSlow } from './bucket-store.ts'
 import type { LimitKind, LimitScope, LimitView, ScopeLimit } from '../limits/limit-view.ts'
 import type { ScopeUse } from '../limits/permit-calls.ts'
@@ -31,9 +31,7 @@ export interface Waiter {
   wake(): void
 }
 
-interface Balance extends ScopeUse, HeapItem {
-  readonly scope: LimitScope
-  readonly bucket: TokenBucket
+interface Balance extends SuppliedScope, HeapItem {
   /** This is set while something waits. Nothing else may pass it until it has been woken. */
   wait: { kind: LimitKind; readonly waiters: Set<Waiter> } | undefined
   refillAtMs: number
@@ -57,8 +55,7 @@ export interface LedgerOptions {
 }
 
 export class Ledger {
-  /** This is set if the ledger has only one shard's part of each limit, during an upgrade. */
-  allowances: AllowanceClient | undefined
+  supply: Supply
   readonly #options: LedgerOptions
   readonly #balances = new Map<LimitScope, Balance>()
   readonly #refills = new Heap<Balance>((a, b) => a.refillAtMs - b.refillAtMs)
@@ -70,6 +67,7 @@ export class Ledger {
 
   constructor(options: LedgerOptions) {
     this.#options = options
+    this.supply = supplyWholeLimits(options.isComplete)
   }
 
   /** The monotonic time at which `wakeRefilled` has to be called. */
@@ -106,7 +104,7 @@ export class Ledger {
   /** Takes a token and a slot for one permit. */
   take(scope: LimitScope): void {
     this.changeUse(scope, { used: 1, unspent: 1 })
-    this.#addTokens(this.#balanceOf(scope), -1)
+    this.supply.addTokens(this.#balanceOf(scope), -1, this.#options.view.limitOf(scope))
   }
 
   /** Undoes `take`. */
@@ -118,7 +116,7 @@ export class Ledger {
   /** Returns the tokens of unspent permits. `changeUse` must have freed their slots before. */
   refund(scope: LimitScope, count: number): void {
     const balance = this.#balanceOf(scope)
-    this.#addTokens(balance, count)
+    this.supply.addTokens(balance, count, this.#options.view.limitOf(scope))
     if (balance.bucket.isStored) this.#changed.add(scope)
     this.#wake(balance)
   }
@@ -131,7 +129,7 @@ export class Ledger {
     balance.used += change.used
     balance.unspent += change.unspent
     if (balance.used < 0 || balance.unspent < 0) this.#overpaid = scope
-    this.allowances?.track(scope)
+    this.supply.track?.(scope)
     if (balance.wait?.kind === 'concurrency') this.#wake(balance)
   }
 
@@ -203,7 +201,7 @@ export class Ledger {
   /** Returns the time until a slow rate has earned its next token, and 0 for any other limit. */
   measureWaitMs(scope: LimitScope): number {
     const limit = this.#options.view.limitOf(scope)
-    if (limit === undefined || limit.ratePerSecond >= 1 || this.allowances !== undefined) return 0
+    if (limit === undefined || limit.ratePerSecond >= 1 || !this.supply.fillsBuckets) return 0
     const { bucket, unspent } = this.#balanceOf(scope)
     bucket.refill(limit, this.#options.clock.monotonicMs(), unspent)
     return Math.max(0, ((1 - bucket.tokens) * 1_000) / limit.ratePerSecond)
@@ -235,23 +233,17 @@ export class Ledger {
     for (const [scope, count] of uses) sums.set(scope, (sums.get(scope) ?? 0) + count)
     for (const { scope, used, wait, heapIndex } of this.#balances.values()) {
       assert(used === (sums.get(scope) ?? 0), 'DISPATCH-2: a used slot has a holder', () => scope)
-      const needsRefill = wait?.kind === 'rate' && this.allowances === undefined
+      const needsRefill = wait?.kind === 'rate' && this.supply.fillsBuckets
       assert(!needsRefill || heapIndex >= 0, 'DISPATCH-3: an empty bucket refills', () => scope)
     }
   }
 
-  #check({ scope, used, unspent, bucket }: Balance): LimitKind | undefined {
-    const { view, clock, isComplete } = this.#options
-    const limit = view.limitOf(scope)
+  #check(balance: Balance): LimitKind | undefined {
+    const { view, clock } = this.#options
+    const limit = view.limitOf(balance.scope)
     // Either this node or the asking shard's has yet to learn of a changed limit (LIMIT-19).
     if (limit === undefined) return 'concurrency'
-    if (this.allowances !== undefined) return this.allowances.findBlockingLimit(scope, limit)
-    if (limit.concurrentMax < Infinity && (used >= limit.concurrentMax || !isComplete()))
-      return 'concurrency'
-    if (limit.ratePerSecond === Infinity) return undefined
-    bucket.refill(limit, clock.monotonicMs(), unspent)
-    bucket.noteDemand(limit, clock.monotonicMs())
-    return bucket.countAvailable(limit, clock.monotonicMs()) < 1 ? 'rate' : undefined
+    return this.supply.findBlockingLimit(balance, limit, clock.monotonicMs())
   }
 
   #wake(balance: Balance): void {
@@ -268,17 +260,12 @@ export class Ledger {
     const limit = this.#options.view.limitOf(balance.scope)
     const nowMs = this.#options.clock.monotonicMs()
     balance.bucket.setAwaited(balance.wait?.kind === 'rate', nowMs)
-    if (balance.wait?.kind !== 'rate' || limit === undefined || this.allowances !== undefined) {
+    if (balance.wait?.kind !== 'rate' || limit === undefined || !this.supply.fillsBuckets) {
       this.#refills.remove(balance)
       return
     }
     balance.refillAtMs = nowMs + Math.max(refillMsMin, balance.bucket.estimateWaitMs(limit, nowMs))
     this.#refills.put(balance)
-  }
-
-  #addTokens({ scope, bucket }: Balance, count: number): void {
-    if (this.allowances !== undefined) this.allowances.addTokens(scope, count)
-    else if (this.#options.view.limitOf(scope)?.ratePerSecond !== Infinity) bucket.tokens += count
   }
 
   #balanceOf(scope: LimitScope): Balance {

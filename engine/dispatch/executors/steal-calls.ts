@@ -15,7 +15,7 @@ export interface StealRequest {
    * True if a response was lost, so the session may hold leases for which no attempt is running.
    */
   readonly isInDoubt: boolean
-  /** The node also asks for these tasks. Leaders before 0.10.0 ignore them. */
+  /** The node also asks for these tasks. */
   readonly offered?: readonly OfferedLease[]
 }
 
@@ -33,7 +33,7 @@ export interface StealAnswer {
   readonly tasks: readonly TaskRecord[]
   /** The shard's replicated clock at the time of the response. */
   readonly clockMs: number
-  /** This is the shard's `ShardMeta.stampedFrom`. Leaders before 0.8.0 have none. */
+  /** This is the shard's `ShardMeta.stampedFrom`. */
   readonly stampedFrom?: number | undefined
   readonly hasMore: boolean
   /** The keys of the offered leases that have been released. */

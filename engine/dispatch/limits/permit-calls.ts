@@ -78,7 +78,7 @@ export interface PermitGrant {
 export interface Blocker {
   readonly scope: LimitScope
   readonly kind: LimitKind
-  /** The time until a slow rate has its next token. Coordinators before 0.9.0 do not send it. */
+  /** The time until a slow rate has its next token. */
   readonly waitMs?: number
 }
 
@@ -95,7 +95,7 @@ export interface PermitAnswer {
   readonly ramps: PermitReport['ramps']
   /**
    * The keys of the shard's unspent permits for which urgent tasks have asked, with their highest
-   * priority (LIMIT-37). Coordinators before 0.10.0 do not send it.
+   * priority (LIMIT-37).
    */
   readonly urgentKeys?: readonly (readonly [LimitScope, number])[]
 }

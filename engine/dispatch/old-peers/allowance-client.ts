@@ -1,31 +1,45 @@
-// Requests one shard's part of each limit from the scopes' home shards (allowance-server.ts), while
-// the cluster may still have nodes before 0.8.0.
+// Nodes before 0.8.0 know no permits. Until an upgrade from them is finalized, each shard therefore
+// coordinates only itself, within the part of each limit that it requests from the scope's home
+// shard (allowance-server.ts).
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { type Coordination, findHome } from '../coordinator/coordination.ts'
+import type { Ledger } from '../coordinator/ledger.ts'
+import type { SuppliedScope, Supply } from '../coordinator/supply.ts'
 import type { LimitKind, LimitScope, ScopeLimit } from '../limits/limit-view.ts'
 import { idleMs } from '../limits/token-bucket.ts'
-import { type Allowance, type AllowanceDemand, allowanceLimits } from './allowance-server.ts'
+import {
+  type Allowance,
+  type AllowanceDemand,
+  type AllowanceRequest,
+  allowanceLimits,
+} from './allowance-server.ts'
 
-export interface AllowanceRoutes {
-  readonly homeOf: (scope: LimitScope) => RaftGroupId
-  /** Asks a home shard for allowances. It rejects if the home does not respond in time. */
-  readonly request: (
-    home: RaftGroupId,
-    demands: readonly AllowanceDemand[],
-  ) => Promise<readonly Allowance[]>
+export interface AllowanceCall {
+  readonly request: AllowanceRequest
+  /** It has one allowance for each requested scope, in order. */
+  readonly answer: { readonly allowances: readonly Allowance[] }
 }
 
-export interface AllowanceClientOptions extends AllowanceRoutes {
+interface AllowanceOptions {
+  readonly shard: RaftGroupId
+  readonly shardCount: () => number
   readonly clock: Clock
-  /** Returns the number of this shard's attempts and unspent permits in the scope. */
-  readonly used: (scope: LimitScope) => number
-  /** Returns the number of those permits, whose tokens the shard still holds (LIMIT-20). */
-  readonly unspent: (scope: LimitScope) => number
-  /** Returns the number of this shard's tasks that wait for the scope's limit. */
-  readonly waiting: (scope: LimitScope) => number
-  /** Called when the request for these scopes has ended. */
-  readonly onAllowance: (scopes: readonly LimitScope[]) => void
+  readonly call: (
+    home: RaftGroupId,
+    name: 'allowances',
+    request: AllowanceRequest,
+    timeoutMs: number,
+  ) => Promise<AllowanceCall['answer']>
+}
+
+export function coordinateByAllowances(options: AllowanceOptions): Coordination {
+  return {
+    homeOf: () => options.shard,
+    shards: [options.shard],
+    createSupply: (ledger, serve) => new AllowanceClient({ ...options, ledger, serve }),
+  }
 }
 
 const noAllowance: Allowance = { tokens: 0, share: 0 }
@@ -42,14 +56,15 @@ interface Balance {
   reportedMs: number
 }
 
-export class AllowanceClient {
-  private readonly options: AllowanceClientOptions
+class AllowanceClient implements Supply {
+  readonly fillsBuckets = false
+  private readonly options: AllowanceOptions & { ledger: Ledger; serve: () => void }
   private readonly balances = new Map<LimitScope, Balance>()
   /** The home shards to which a request is in flight. */
   private readonly requesting = new Set<RaftGroupId>()
   private readonly nextRequestMs = new Map<RaftGroupId, number>()
 
-  constructor(options: AllowanceClientOptions) {
+  constructor(options: AllowanceClient['options']) {
     this.options = options
   }
 
@@ -58,19 +73,17 @@ export class AllowanceClient {
     this.balanceOf(scope)
   }
 
-  addTokens(scope: LimitScope, count: number): void {
+  addTokens({ scope }: SuppliedScope, count: number): void {
     this.balanceOf(scope).tokens += count
   }
 
-  /** Returns the kind of limit that blocks the scope now, if any. */
-  findBlockingLimit(scope: LimitScope, limit: ScopeLimit): LimitKind | undefined {
-    const { clock, used } = this.options
+  findBlockingLimit({ scope, used }: SuppliedScope, limit: ScopeLimit): LimitKind | undefined {
+    const { clock } = this.options
     const { concurrentMax, ratePerSecond } = limit
     const balance = this.balanceOf(scope)
     const { tokens, share } = clock.monotonicMs() < balance.untilMs ? balance : noAllowance
     // Cap the share, so that a lowered limit applies before the next allowance arrives.
-    if (concurrentMax < Infinity && used(scope) >= Math.min(share, concurrentMax))
-      return 'concurrency'
+    if (concurrentMax < Infinity && used >= Math.min(share, concurrentMax)) return 'concurrency'
     return ratePerSecond < Infinity && tokens < 1 ? 'rate' : undefined
   }
 
@@ -88,18 +101,18 @@ export class AllowanceClient {
    * Requests allowances for scopes with waiting or running tasks. Returns the monotonic time by
    * which it must be called again, or Infinity if that is only needed after a change.
    */
-  requestAllowances(): number {
+  replenish(): number {
     const nowMs = this.options.clock.monotonicMs()
     const byHome = new Map<RaftGroupId, AllowanceDemand[]>()
     let againMs = Number.POSITIVE_INFINITY
     for (const [scope, balance] of this.balances) {
-      const wanted = this.options.waiting(scope)
-      const used = this.options.used(scope)
+      const wanted = this.options.ledger.countWaiting(scope)
+      const used = this.options.ledger.countUsed(scope)
       if (wanted === 0 && used === 0) {
         if (nowMs >= balance.untilMs) this.balances.delete(scope)
         continue
       }
-      const home = this.options.homeOf(scope)
+      const home = findHome(scope, this.options.shardCount())
       const dueMs = Math.max(
         this.nextRequestMs.get(home) ?? 0,
         wanted > 0 ? 0 : balance.untilMs - allowanceLimits.validMs + allowanceLimits.reportMs,
@@ -121,7 +134,7 @@ export class AllowanceClient {
           wanted,
           used,
           share,
-          unspent: Math.max(0, tokens) + this.options.unspent(scope),
+          unspent: Math.max(0, tokens) + this.options.ledger.countUnspent(scope),
           growsForMs,
         })
       }
@@ -140,6 +153,7 @@ export class AllowanceClient {
   }
 
   private requestFrom(home: RaftGroupId, demands: readonly AllowanceDemand[], nowMs: number): void {
+    const { shard, call, ledger, serve } = this.options
     this.requesting.add(home)
     this.nextRequestMs.set(home, nowMs + allowanceLimits.intervalMs)
     const settle = (answers: readonly Allowance[]): void => {
@@ -148,10 +162,14 @@ export class AllowanceClient {
         const scope = demands[position]?.place
         if (scope !== undefined) this.storeAllowance(scope, answer, nowMs)
       }
-      this.options.onAllowance(demands.map(({ place }) => place))
+      ledger.wakeAll(demands.map(({ place }) => place))
+      serve()
     }
     // While the home has no leader, the current allowances expire and nothing starts.
-    this.options.request(home, demands).then(settle, () => settle([]))
+    call(home, 'allowances', { shard, asks: demands }, allowanceLimits.timeoutMs).then(
+      ({ allowances }) => settle(allowances),
+      () => settle([]),
+    )
   }
 
   private storeAllowance(scope: LimitScope, answer: Allowance, requestedMs: number): void {

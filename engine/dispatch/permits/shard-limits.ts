@@ -1,23 +1,16 @@
 // One shard's two roles in rate and concurrency limits, which begin and end with its leadership. It
 // needs permits for its own tasks (permits.ts), and it may be the home of some namespaces, whose
 // permits it hands out (coordinator.ts).
-//
-// Until an upgrade to 0.8.0 is finalized, a home's leader may not know permits. Each shard then
-// coordinates only itself, within its part of each limit (allowance-client.ts).
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { isTooLateToStart, siblingKey, type TaskRecord } from '#machine'
-import { shardOf } from '#proto'
+import { coordinateByNamespace, type Coordination } from '../coordinator/coordination.ts'
 import { type TaskLine, type WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
-import {
-  type Allowance,
-  type AllowanceRequest,
-  AllowanceServer,
-  allowanceLimits,
-} from '../old-peers/allowance-server.ts'
+import { type AllowanceCall, coordinateByAllowances } from '../old-peers/allowance-client.ts'
+import { AllowanceServer } from '../old-peers/allowance-server.ts'
 import type { BucketStore } from '../coordinator/bucket-store.ts'
 import { Coordinator, type CoordinatorOptions, refusal } from '../coordinator/coordinator.ts'
 import { hasOnlyKeyLimit, type LimitView } from '../limits/limit-view.ts'
@@ -30,11 +23,7 @@ export interface LimitCalls {
   permits: { readonly request: PermitReport; readonly answer: PermitAnswer }
   /** Asks a shard to call `permits` at the shard `home`. */
   requestReport: { readonly request: { readonly home: RaftGroupId }; readonly answer: object }
-  /** The answer has one allowance for each requested scope, in order. */
-  allowances: {
-    readonly request: AllowanceRequest
-    readonly answer: { readonly allowances: readonly Allowance[] }
-  }
+  allowances: AllowanceCall
 }
 
 export interface ShardLimitsOptions {
@@ -78,7 +67,8 @@ interface Leadership {
   readonly sinceMs: number
   readonly allowsPermits: boolean
   readonly permits: Permits
-  readonly allowances: AllowanceServer
+  readonly coordination: Coordination
+  readonly oldPeers: AllowanceServer | undefined
   coordinator?: Coordinator
 }
 
@@ -200,54 +190,43 @@ export class ShardLimits {
     return this.#startCoordinator()?.answer(report) ?? Promise.resolve(refusal)
   }
 
-  /** A shard that still spends allowances must not tell the new coordinator that it has none. */
+  /** A shard that still coordinates itself must not tell another that it uses nothing. */
   reportTo(home: RaftGroupId): void {
-    const isHome = this.#leadership?.allowsPermits === true || home === this.#options.shard
-    if (isHome) this.permits?.reportTo(home)
+    if (this.#leadership?.coordination.shards.includes(home)) this.permits?.reportTo(home)
   }
 
-  answerAllowances(request: AllowanceRequest): Allowance[] {
-    const leadership = this.#leadership
-    return leadership?.allowsPermits === false ? leadership.allowances.answer(request) : []
+  answerAllowances(request: AllowanceCall['request']): AllowanceCall['answer'] {
+    return { allowances: this.#leadership?.oldPeers?.answer(request) ?? [] }
   }
 
   #lead(term: number, allowsPermits: boolean): void {
     const { shard, shardCount, view, clock, due, requestPass, call } = this.#options
-    const homes = new Map<string, RaftGroupId>()
-    const homeOf = (namespace: string): RaftGroupId => {
-      if (!allowsPermits) return shard
-      const home = homes.get(namespace) ?? findHome(namespace, shardCount())
-      homes.set(namespace, home)
-      return home
-    }
+    const coordination = allowsPermits
+      ? coordinateByNamespace(shardCount(), this.#options.buckets)
+      : coordinateByAllowances(this.#options)
     const permits = new Permits({
       shard,
       term,
       view,
       clock,
       requestPass,
-      homeOf,
+      homeOf: coordination.homeOf,
       due: due(),
       waiting: this.waiting,
       firstSequence: this.#firstSequence,
       send: (home, report) => call(home, 'permits', report, permitLimits.timeoutMs),
     })
-    const allowances = new AllowanceServer(view, clock)
-    this.#leadership = { term, sinceMs: clock.monotonicMs(), allowsPermits, permits, allowances }
+    const oldPeers = allowsPermits ? undefined : new AllowanceServer(view, clock)
+    const sinceMs = clock.monotonicMs()
+    this.#leadership = { term, sinceMs, allowsPermits, permits, coordination, oldPeers }
   }
 
   /** The first report starts the coordinator. A new leader of a home sends one itself. */
   #startCoordinator(): Coordinator | undefined {
     const leadership = this.#leadership
     if (leadership === undefined || leadership.coordinator) return leadership?.coordinator
-    const { shard, shardCount, view, clock, call } = this.#options
-    const { term, sinceMs, allowsPermits } = leadership
-    const all = Array.from({ length: shardCount() }, (_, at) => (at + 1) as RaftGroupId)
-    const allowances = {
-      homeOf: (scope: string) => findHome(scope, shardCount()),
-      request: async (home: RaftGroupId, asks: AllowanceRequest['asks']) =>
-        (await call(home, 'allowances', { shard, asks }, allowanceLimits.timeoutMs)).allowances,
-    }
+    const { shard, view, clock, call } = this.#options
+    const { term, sinceMs, coordination } = leadership
     leadership.coordinator = new Coordinator({
       view,
       clock,
@@ -255,14 +234,8 @@ export class ShardLimits {
       sinceMs,
       onGiveUp: this.#options.onGiveUp,
       callShard: (other) => call(other, 'requestReport', { home: shard }, callShardTimeoutMs),
-      ...(allowsPermits
-        ? { shards: all, buckets: this.#options.buckets }
-        : { shards: [shard], allowances }),
+      ...coordination,
     })
     return leadership.coordinator
   }
-}
-
-export function findHome(name: string, shardCount: number): RaftGroupId {
-  return shardOf('', name, shardCount) as RaftGroupId
 }

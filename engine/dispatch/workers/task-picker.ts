@@ -3,7 +3,7 @@
 
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { ActivePauses } from '#engine/catalog/active-pauses'
-import type { Turns } from '#engine/dispatch/lanes/turns'
+import type { HeadChooser } from '../old-peers/old-gateways.ts'
 import { isTooLateToStart, joinKey, type RecordLoader } from '#machine'
 import type { ShardLimits } from '../permits/shard-limits.ts'
 import type { MissedStarts } from './missed-starts.ts'
@@ -23,8 +23,8 @@ export interface TaskPickerOptions {
   readonly pauses: Pick<ActivePauses, 'pausedScopeOf'>
   readonly starts: Pick<MissedStarts, 'note'>
   readonly unreadable: UnreadableTasks
-  /** The shard's own turns, for the gateways before 0.8.0, which leave the choice to it. */
-  readonly turns: Turns
+  /** Chooses for an order without picks. */
+  readonly chooseHead: HeadChooser
   readonly asOfMs: number
   /** The approximate size limit for the tasks in the response. The last task may exceed it. */
   readonly bytesMax: number
@@ -60,7 +60,9 @@ export class TaskPicker {
   #reserveOne(order: WorkOrder, pick: WorkPick | undefined): WaitingTask | undefined {
     const { due, limits, pauses, unreadable, asOfMs } = this.#options
     for (; !this.isCut; this.#lookCount += 1) {
-      const head = pick === undefined ? this.#chooseHead(order) : this.#findHead(order, pick)
+      const head = pick
+        ? this.#findHead(order, pick)
+        : this.#options.chooseHead(this.#findLineSets(order.interests), asOfMs)
       // Each handler's set keeps its own turns, and the key may have an older task in another.
       const isByTurn = pick !== undefined && head?.turnMs !== undefined
       const oldest = isByTurn ? this.#findHead(order, { ...pick, key: head.key }) : head
@@ -103,14 +105,6 @@ export class TaskPicker {
     return this.#findLineSets(interests.slice(interest, interest + 1))
       .flatMap((lineSet) => lineSet.findHead(priority, key, 0) ?? [])
       .sort((a, b) => (a.turnMs ?? a.dueMs) - (b.turnMs ?? b.dueMs) || numberOf(a) - numberOf(b))[0]
-  }
-
-  #chooseHead({ interests }: WorkOrder): LineHead<TaskLine> | undefined {
-    const { turns, asOfMs } = this.#options
-    const heads = this.#findLineSets(interests).flatMap((lineSet) => lineSet.listHeads(asOfMs))
-    const head = turns.choose(heads)
-    if (head !== undefined) turns.charge(head, heads)
-    return head
   }
 
   #findLineSets(interests: readonly Interest[]): LineSet<TaskLine>[] {

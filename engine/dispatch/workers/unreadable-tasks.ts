@@ -20,7 +20,7 @@ export interface UnreadableCount {
   readonly handler: string
   readonly count: number
   readonly sinceMs: number
-  /** Names a field that a worker would ignore, or is ''. Nodes before 0.9.0 omit this. */
+  /** Names a field that a worker would ignore, or is ''. */
   readonly reason?: string
 }
 

@@ -4,6 +4,7 @@
 
 import { alignWait, type Timer } from '#base/clock'
 import { joinKey } from '#machine'
+import { isOldPoll } from '../old-peers/old-gateways.ts'
 import type { ShardLimits } from '../permits/shard-limits.ts'
 import { findStopReason } from './stop-reasons.ts'
 import {
@@ -179,12 +180,11 @@ export class WorkAnnouncer {
     for (const poll of woken) poll.finish(withDepartures ? 1 : gatewayCount)
   }
 
-  /** A gateway before 0.8.0, which sends no `nodeId`, wants to hear only of waiting tasks. */
   #hasNews(request: AwaitWorkRequest, withDepartures: boolean): boolean {
     return request.interests.some(
       (interest) =>
         this.#hasChanged(interest, request, withDepartures) &&
-        (request.nodeId !== undefined || this.listOffers(interest).length > 0),
+        (!isOldPoll(request) || this.listOffers(interest).length > 0),
     )
   }
 
@@ -210,8 +210,7 @@ export class WorkAnnouncer {
   }
 
   /** Returns the sessions that the gateway may not know of. */
-  #listSessions({ after, nodeId }: AwaitWorkRequest): number[] {
-    if (nodeId === undefined) return []
+  #listSessions({ after }: AwaitWorkRequest): number[] {
     const isRecent = after?.term === this.#term && after.arrivals >= this.#forgottenAt
     const polled = this.#listPolled(isRecent ? after.arrivals : 0).map((one) => one.sessionId)
     if (isRecent) return polled
@@ -227,7 +226,7 @@ export class WorkAnnouncer {
     return {
       ...announcement,
       waiting,
-      sessions: this.#listSessions(request),
+      sessions: isOldPoll(request) ? [] : this.#listSessions(request),
       gone: this.#findGone(request),
     }
   }

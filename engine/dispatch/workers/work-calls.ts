@@ -1,7 +1,7 @@
 // The requests and responses between a worker gateway (api/workers/), which is the node that pull
 // workers connect to, and a shard's leader (worker-matcher.ts). A gateway awaits work, leases it,
 // and "touches" it to renew sessions and report progress or results. Property names are a wire
-// format.
+// format, and old-peers/README.md lists the fields that a peer may not know.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { Head } from '#engine/dispatch/lanes/turns'
@@ -52,11 +52,11 @@ export interface Offer extends Head {
   readonly bytes: number
   /** True if that task has yet to ask for a permit, which its limits may refuse. */
   readonly isLimited: boolean
-  /** Only version 0.9.0 sends this, with a count of 0, for tasks that it is still reading. */
+  /** Only an old peer sends this, with a count of 0, for tasks that it is still reading. */
   readonly isUnread?: true
 }
 
-/** What a shard has for workers. A leader before 0.8.0 sends at most the mark. */
+/** What a shard has for workers. */
 export interface Announcement {
   readonly mark: WorkMark
   /** All offers for some of the request's interests, each of which is named by its position. */
@@ -65,7 +65,7 @@ export interface Announcement {
 
 /** A long poll. It returns when the work has changed since `after`, or one of the leases ends. */
 export interface AwaitWorkRequest {
-  /** The gateway's node. A gateway before 0.8.0 leaves it out. */
+  /** The gateway's node. */
   readonly nodeId?: number
   readonly interests: readonly Interest[]
   /** The leases that the gateway's workers hold. */
@@ -82,7 +82,7 @@ export type GoneReason = 'CANCELLED' | 'TERMINATED' | 'TIMED_OUT' | 'LEASE_LOST'
 /** Why a worker has to stop a handler. */
 export interface Stop {
   readonly reason: GoneReason
-  /** True if the lease lasts until the worker reports. A 0.5.0 leader omits it for REPLACED. */
+  /** True if the lease lasts until the worker reports. */
   readonly isHeld?: boolean
 }
 
@@ -183,7 +183,7 @@ export interface ReportedTask extends HeldTask {
   readonly report: AttemptReport
   /**
    * This is present if the worker could not read the payload. The report is then a permanent
-   * failure, which a leader before 0.7.0 records as it is.
+   * failure.
    */
   readonly unreadable?: WorkerVersions | undefined
 }
@@ -200,7 +200,7 @@ export interface TouchWorkRequest {
 }
 
 export interface ActiveLease extends HeldTask {
-  /** When the attempt times out (shard time). Only gateways of 0.5.0 read it. */
+  /** When the attempt times out (shard time). Only old peers read it. */
   readonly timeoutAtMs: number
 }
 

@@ -10,7 +10,7 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { RowCache } from '#engine/shard/row-cache'
 import { readTaskView } from '#engine/shard/task-view'
 import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
-import { Turns } from '#engine/dispatch/lanes/turns'
+import { createHeadChooser, isOldOrder } from '../old-peers/old-gateways.ts'
 import { type Command, isTooLateToStart, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
 import { AttemptTimeouts, buildTimeoutReport } from './attempt-timeouts.ts'
 import { CallQueue, buildRedirectError, type PendingCall } from '../pass/call-queue.ts'
@@ -85,7 +85,7 @@ export class WorkerMatcher {
   private readonly touches: CallQueue<TouchCall>
   /** The calls that wait until the next pass has sorted the due tasks into their lines. */
   private readonly passWaiters: CallQueue<PendingCall<undefined, void>>
-  private readonly turns = new Turns()
+  private readonly chooseHead = createHeadChooser()
   /** The approved time of the last pass, or 0 before the first pass of this leadership. */
   private asOfMs = 0
   private parksLeft = 0
@@ -180,19 +180,19 @@ export class WorkerMatcher {
 
   async lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
     const { machine, due, limits, pauses } = this.options
-    const { announcer, unreadable, turns } = this
+    const { announcer, unreadable, chooseHead } = this
     const { orders, interests = [] } = request
-    if (this.asOfMs === 0 || orders.some(({ picks }) => picks === undefined))
+    if (this.asOfMs === 0 || orders.some(isOldOrder))
       await this.enqueue(this.passWaiters, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-    const parts = { due: due(), limits, pauses, unreadable, turns, starts: this.starts }
+    const parts = { due: due(), limits, pauses, unreadable, chooseHead, starts: this.starts }
     const rows = this.options.rows?.()
     const picker = new TaskPicker({ ...parts, rows, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
     const reservations = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
     announcer.isPassingOver = false
     for (const { order, tasks } of reservations) {
-      const mayBePoll = order.isPoll === true || order.picks === undefined
+      const mayBePoll = order.isPoll === true || isOldOrder(order)
       if (mayBePoll && tasks[0] !== undefined) announcer.notePolled(tasks[0].line.queue, order)
     }
     let loadMs = 0

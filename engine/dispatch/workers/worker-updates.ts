@@ -152,7 +152,7 @@ function resolveReportedLease(
 
 /**
  * Builds the result for a success that arrives after its lease has ended (LEASE-9), or returns
- * undefined if it is not accepted. A worker must opt in with `acceptsLate`. Workers before 0.7.0
+ * undefined if it is not accepted. A worker must opt in with `acceptsLate`. Other workers
  * also report a success for a handler that returned early because it was asked to stop, and rely on
  * the shard to refuse it.
  */

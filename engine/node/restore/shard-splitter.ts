@@ -11,7 +11,7 @@
 
 import { assert, defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
-import { findHome } from '#engine/dispatch/permits/shard-limits'
+import { findHome } from '#engine/dispatch/coordinator/coordination'
 import { encodeDueValue } from '#engine/shard/codec/due-codec'
 import {
   decodeMeta,

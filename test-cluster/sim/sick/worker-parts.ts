@@ -1,7 +1,7 @@
 // The rows of the table of sick parts that come between a worker and its tasks (SICK-1).
 
 import assert from 'node:assert/strict'
-import { findHome } from '#engine/dispatch/permits/shard-limits'
+import { findHome } from '#engine/dispatch/coordinator/coordination'
 import { shardOf } from '#proto'
 import { type SickPart, type SickRun, shards } from './sick-run.ts'
 
