@@ -291,19 +291,27 @@ export class GrantPlanner {
   #takeStartable(laneSet: SlotLanes, slots: number, asOfMs: number): TaskRecord[] {
     const { due } = this.#options.replica
     const taken: TaskRecord[] = []
+    const parked: TaskRecord[] = []
+    const admit = (task: TaskRecord): boolean => {
+      this.#backlog.noteRead(task)
+      const waitList = this.#conditions.admit(task, asOfMs)
+      if (waitList === undefined) taken.push(task)
+      else {
+        parked.push(task)
+        this.#park(task, waitList)
+        this.#waitTimeouts.note(task, waitList, asOfMs)
+      }
+      return waitList === undefined
+    }
     const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
     const { view, permits } = this.#options.limits
     const requestWindow = view.namespaces.size > 0 ? permits?.requestWindow : undefined
     requestWindow?.begin()
     let batchSize = firstBatchSize
-    let examined = 0
     let isExhausted = false
     let bytes = 0
-    while (
-      taken.length < slots &&
-      this.#fitsPass('others', examined - taken.length, bytes) &&
-      !isOverBudget()
-    ) {
+    const hasTime = (): boolean => this.#fitsPass('others', parked.length, bytes) && !isOverBudget()
+    while (taken.length < slots && hasTime()) {
       const count = Math.min(
         batchSize,
         slots - taken.length,
@@ -313,27 +321,21 @@ export class GrantPlanner {
       const some = laneSet.take(count, slots - taken.length, asOfMs)
       isExhausted = some.length === 0
       if (isExhausted) break
-      examined += some.length
       batchSize *= 2
       const behind: string[] = []
       for (const task of some) {
         bytes += contentBytes(task)
         // A task released from a wait list has capacity reserved, and must not queue again.
-        if (isOverBudget() && !due.lanes.wasReleased(task.key)) {
-          behind.push(task.key)
-          continue
-        }
-        this.#backlog.noteRead(task)
-        const waitList = this.#conditions.admit(task, asOfMs)
-        if (waitList === undefined) taken.push(task)
-        else {
-          this.#park(task, waitList)
-          this.#waitTimeouts.note(task, waitList, asOfMs)
-        }
+        if (isOverBudget() && !due.lanes.wasReleased(task.key)) behind.push(task.key)
+        else admit(task)
       }
       for (const key of behind.toReversed()) due.putBackReady(key, asOfMs)
     }
     requestWindow?.end(taken.length)
+    // A pass also ends early at a record on disk, or when its window of permit requests is full.
+    const isMostlyBlocked = parked.length >= firstBatchSize * Math.max(1, taken.length)
+    if (isMostlyBlocked || !hasTime()) laneSet.noteSorting(parked)
+    laneSet.takeBelowSorting(slots - taken.length, asOfMs, admit)
     // More tasks may be ready than one pass examines, or other shards may not use their slots.
     const hasMore = laneSet.end() || !isExhausted
     if (hasMore && taken.length < slots)

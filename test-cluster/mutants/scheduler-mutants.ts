@@ -265,6 +265,14 @@ export const schedulerMutants: readonly Mutant[] = [
     effect: 'a lease of ours that nothing runs under stands until its deadline',
   },
   {
+    id: 'sorting-hides-lower-lanes',
+    rule: 'TURN-7',
+    file: 'engine/dispatch/slots/slot-lanes.ts',
+    find: 'Math.floor(unusedCount / 2)',
+    replace: '0',
+    effect: "one tenant's blocked urgent webhooks delay all others",
+  },
+  {
     id: 'slots-released-twice',
     rule: 'S-14',
     file: 'engine/dispatch/grant-planner.ts',

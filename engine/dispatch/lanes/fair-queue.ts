@@ -95,11 +95,14 @@ export class FairQueue {
     if (flow !== undefined) (this.#extraTurns ??= []).push(flow)
   }
 
-  /** Gives an extra turn to the tasks of another `namespace/queue`, if there are any. */
-  addExtraTurnBeside(queue: string): void {
+  /**
+   * Gives an extra turn to the tasks of a wanted `namespace/queue`; returns whether there are any.
+   */
+  addExtraTurnAmong(isWanted: (queue: string) => boolean): boolean {
     this.#byQueue ??= new QueueFlows(Array.from(this.#flows.values(), ({ origin }) => origin))
-    const other = this.#byQueue.chooseOther(queue)
-    if (other !== undefined) this.addExtraTurn(other)
+    const origin = this.#byQueue.choose(isWanted)
+    if (origin !== undefined) this.addExtraTurn(origin)
+    return origin !== undefined
   }
 
   /** Returns the id whose turn it is, or `noId`. */

@@ -1,5 +1,6 @@
 // Sorts the flows of a ready lane by the user's queue that their tasks belong to. A queue has one
-// flow of its own, and another for each wait list that has released some of its tasks.
+// flow of its own, and another for each wait list that has released some of its tasks. Flows
+// that mix several queues are listed under ''.
 
 import { type Origin, queueOfOrigin } from './origin.ts'
 
@@ -12,7 +13,7 @@ export class QueueFlows {
 
   add(flow: Origin): void {
     const queue = queueOfOrigin(flow)
-    if (queue !== '') this.#byQueue.set(queue, (this.#byQueue.get(queue) ?? new Set()).add(flow))
+    this.#byQueue.set(queue, (this.#byQueue.get(queue) ?? new Set()).add(flow))
   }
 
   delete(flow: Origin): void {
@@ -22,11 +23,11 @@ export class QueueFlows {
     if (flows?.size === 0) this.#byQueue.delete(queue)
   }
 
-  /** Chooses a flow of another queue than `own`. The queues take turns, as do their flows. */
-  chooseOther(own: string): Origin | undefined {
+  /** Chooses a flow of one of the wanted queues. The queues take turns, as do their flows. */
+  choose(isWanted: (queue: string) => boolean): Origin | undefined {
     for (const [queue, flows] of this.#byQueue) {
       const [flow] = flows
-      if (queue === own || flow === undefined) continue
+      if (!isWanted(queue) || flow === undefined) continue
       flows.delete(flow)
       this.#byQueue.delete(queue)
       this.#byQueue.set(queue, flows.add(flow))

@@ -217,8 +217,14 @@ export class ReadyLanes {
    */
   prioritizePermitHolder(waitList: string, lane: number, from = ''): void {
     const ready = this.#lanes.queue(lane)
-    if (isWaitList(from, 'host')) ready.addExtraTurnBeside(queueOfWaitList(waitList))
+    const own = queueOfWaitList(waitList)
+    if (isWaitList(from, 'host')) ready.addExtraTurnAmong((queue) => queue !== own && queue !== '')
     ready.addExtraTurn(releasedBy(waitList))
+  }
+
+  /** Lets a key of a wanted queue go next in a ready lane, and returns whether there is one. */
+  prioritizeQueues(lane: number, isWanted: (queue: string) => boolean): boolean {
+    return this.#lanes.queue(lane).addExtraTurnAmong(isWanted)
   }
 
   /** Moves up to `limit` keys from one lane of a wait list to the ready lanes; returns how many. */

@@ -46,6 +46,8 @@ const headTtlMs = 100
 
 export class LaneTurns {
   readonly laneSets = new Set<LaneSet>()
+  /** The priority of each `namespace/queue` whose blocked backlog is being parked (TURN-7). */
+  readonly sorting = new Map<string, number>()
   readonly #turns = new Turns()
   readonly #heads = new Map<number, { readonly head: Head; readonly untilMs: number }>()
   #tickets: Ticket[] = []

@@ -1,10 +1,16 @@
 // Takes one shard's ready tasks for the slots of an executor, and leaves slots to the more urgent
 // tasks of the shards that share them (TURN-5). While all ready tasks have the same priority there
 // is nothing to decide here, and the order in which the node runs its shards lets them take turns.
+//   TURN-7. Tasks that cannot start keep no slot from other queues. A leader learns that a task is
+//       blocked only by reading it, which takes many passes for a large backlog. While such passes
+//       leave slots unused, the lower priorities of other queues get half of those in each pass.
 
 import { isLoadingTimers } from '#engine/shard/due-index-loader'
-import type { TaskRecord } from '#machine'
+import { qualifyQueue, type TaskRecord } from '#machine'
 import { type Contender, LaneTurns, type LaneSet } from './lane-turns.ts'
+
+/** A lower lane may hold a blocked backlog too. After this many of its tasks, the next is tried. */
+const parkedPerLaneMax = 32
 
 export class SlotLanes {
   readonly #turns: LaneTurns
@@ -52,6 +58,49 @@ export class SlotLanes {
     const lanes = this.#turns.deal(this.#laneSet, room, this.#nowMs, limit)
     this.#dealt.push(...lanes)
     return lanes.flatMap((lane) => due.takeReady(1, asOfMs, lane))
+  }
+
+  /** Notes the tasks on which a pass has spent its time instead of filling its slots. */
+  noteSorting(parked: readonly TaskRecord[]): void {
+    const { sorting } = this.#turns
+    for (const { key, definition } of this.#isContested ? parked : []) {
+      const queue = qualifyQueue(key, definition.queue)
+      sorting.set(queue, Math.max(definition.priority, sorting.get(queue) ?? 0))
+    }
+  }
+
+  /**
+   * Takes tasks from below the backlogs that any shard is sorting, for the slots that the turn has
+   * left unused (TURN-7). `admit` returns whether a task may start, and parks it otherwise.
+   */
+  takeBelowSorting(
+    unusedCount: number,
+    asOfMs: number,
+    admit: (task: TaskRecord) => boolean,
+  ): void {
+    const { sorting } = this.#turns
+    if (sorting.size === 0) return
+    // Once the urgent tasks fill the slots, or have all been read, priorities are strict again.
+    if (unusedCount === 0 || !this.#isContested) return sorting.clear()
+    const due = this.#laneSet.shard.due()
+    const top = Math.max(...sorting.values())
+    let room = Math.floor(unusedCount / 2)
+    for (const lane of due.lanesInUse().filter((one) => one < top)) {
+      // A task must not take a permit or a connection from an unread, more urgent one of its queue.
+      const isWanted = (queue: string): boolean => (sorting.get(queue) ?? 0) <= lane
+      const parked: TaskRecord[] = []
+      while (
+        room > 0 &&
+        parked.length < parkedPerLaneMax &&
+        due.lanes.prioritizeQueues(lane, isWanted)
+      ) {
+        const [task] = due.takeReady(1, asOfMs, lane)
+        if (task === undefined) break
+        if (admit(task)) room -= 1
+        else parked.push(task)
+      }
+      if (parked.length === parkedPerLaneMax) this.noteSorting(parked)
+    }
   }
 
   /** Ends the turn. Returns whether tasks may have been left behind for those of other shards. */
