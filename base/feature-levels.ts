@@ -232,6 +232,8 @@ export const shardsSince = {
   derivedIds: 15,
   /** Filters and counts tell snoozed tasks from those that have failed. */
   retryingKinds: 15,
+  /** A start loads old tasks with ordering keys in the background (ORDER-9). */
+  orderedBacklogs: 15,
   /** An operator sets back the shard clocks that have run ahead (REWIND-1). */
   rewinds: 15,
   /** A step fails for good if the id or the dedupe key of the task that it enqueues is taken. */

@@ -96,7 +96,7 @@ function checkTimers(state: State, isQueued: (row: DueRow) => boolean): void {
   for (const row of rows.filter((one) => one !== undefined)) {
     const isLoaded = row.dueMs < state.timers.loadedUntilMs
     const turn = row.extra?.turn
-    if (turn !== undefined && (turn.isBetween || isLoaded)) {
+    if (turn !== undefined && (turn.isBetween || (isLoaded && !state.order.unread))) {
       assert(state.order.has(row), 'ORDER-8: a due or retrying task is in the order', () => row)
     }
     if (!isLoaded || state.timers.mayBeOnDisk(row)) continue

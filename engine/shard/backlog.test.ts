@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { shardsSince } from '#base/feature-levels'
 import { createPrng } from '#base/prng'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
@@ -231,6 +232,7 @@ test('no task is stranded by changes, crashes, snapshots and changes of leader',
     })
     const keys: string[] = []
     for (let round = 0; round < 60; round += 1) {
+      if (round === 15) append(log, [{ type: 'RaiseLevel', level: shardsSince.orderedBacklogs }])
       append(log, nextCommands(prng, whole))
       keys.push(...(await shard.create(`r${round}`, 5, drawFields)))
       await whole.follow(log)

@@ -173,7 +173,7 @@ async function noteOldBacklog(driven: DrivenReplica): Promise<OldBacklog | undef
   return replica.durable.oldBacklog
 }
 
-test('WHEEL-9: an old backlog ends where too many tasks have ordering keys', async (t) => {
+test('WHEEL-9: before an upgrade, an old backlog ends where too many tasks have ordering keys', async (t) => {
   const fixture = await start(t)
   const { clock, driven, log } = fixture
   driven.backlogBudget = { ...driven.backlogBudget, oldTasksMin: 0 }
@@ -190,8 +190,73 @@ test('WHEEL-9: an old backlog ends where too many tasks have ordering keys', asy
   assert.equal((await noteOldBacklog(driven))?.untilMs, fromMs + 1 + earlyTimesMax)
   await driven.restart()
   await driven.replica.loadAhead()
-  assert.equal(driven.replica.machine.paging.listOrderedTimes(Infinity, count).length, count - 1)
+  assert.equal(
+    driven.replica.machine.paging.order.survey(Infinity, count, []).timesMs.length,
+    count - 1,
+  )
   await until(() => !driven.replica.isLoading)
+})
+
+test('ORDER-9: after a start, only a grant that could be out of order awaits the backlog', async (t) => {
+  const fixture = await start(t)
+  const { clock, driven, log } = fixture
+  const fromMs = clock.wallMs()
+  const job = (
+    id: string,
+    afterMs: number,
+    orderingKey: string,
+    { queue = 'mail', jitterMs = 0 } = {},
+  ) => {
+    const definition = {
+      ...anyDefinition,
+      queue,
+      fireAtMs: fromMs + afterMs,
+      extra: { ...extra, orderingKey, jitterMs },
+    }
+    return { type: 'CreateTask', key: `default/${id}`, definition, requestHash: 0 } as const
+  }
+  const grant = async (id: string): Promise<boolean> => {
+    append(log, [
+      { type: 'OpenSession', sessionId: 5, nodeId: 1, ttlMs: 60_000 },
+      { type: 'GrantLeases', sessionId: 5, start: true, keys: [`default/${id}`] },
+    ])
+    await driven.follow(log)
+    return driven.replica.machine.readTask(`default/${id}`)?.lease !== undefined
+  }
+  driven.backlogBudget = { ...driven.backlogBudget, oldTasksMin: 8 }
+  append(log, [{ type: 'RaiseLevel', level: shardsSince.orderedBacklogs }])
+  append(
+    log,
+    Array.from({ length: 12_000 }, (_, at) => job(`many-${at}`, at, 'many')),
+  )
+  append(log, [
+    job('jittered', 0, 'a', { jitterMs: 4_000 }),
+    job('behind-jittered', 1, 'a'),
+    job('cancelled', 11_000, 'b'),
+    job('behind-cancelled', 11_001, 'b'),
+    job('other', 9_000, 'a', { queue: 'chat' }),
+  ])
+  advance(fixture, 20_000)
+  await driven.follow(log)
+  assert.equal((await noteOldBacklog(driven))?.orderLagMs, 4_000)
+
+  await driven.restart()
+  append(log, [
+    { type: 'CancelTask', key: 'default/cancelled', expectedVersion: 0, requestHash: 0 },
+  ])
+  assert.ok(await grant('other'))
+  assert.equal(driven.replica.findOldBacklog()?.orderLagMs, 4_000, 'a flush keeps what is unread')
+  assert.ok(!(await grant('behind-jittered')))
+  assert.ok(await grant('many-0'))
+  assert.ok(driven.replica.isLoading)
+  assert.ok(await grant('behind-cancelled'))
+  assert.ok(!driven.replica.isLoading)
+  driven.replica.due.collectDue(Infinity)
+  assert.deepEqual(
+    driven.replica.due.takeWork(9).map(({ key }) => key),
+    ['default/jittered'],
+  )
+  driven.replica.due.checkInvariants()
 })
 
 test('WHEEL-9: a start serves other queues while an old backlog loads', async (t) => {

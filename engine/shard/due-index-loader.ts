@@ -17,6 +17,7 @@ import {
   queueOfPart,
   type RemovalKind,
   trimSpans,
+  UnreadOrder,
   type UnreadSpan,
 } from '#machine'
 import { keys, type ReadView, type Row, scanIndex } from '#storage'
@@ -49,6 +50,8 @@ export class DueIndexLoader {
   private readonly source: LoaderSource
   private loading: Promise<void> | undefined
   private closed = false
+  /** Wakes the entry that waits for more of an old backlog (ORDER-9). */
+  private onProgress: (() => void) | undefined
   private removalsMax = 0
   private skipped: OldBacklog = { untilMs: 0, queues: [], earlyMs: [] }
 
@@ -119,7 +122,18 @@ export class DueIndexLoader {
   /** Call this before the first load, and `loadBacklog` once that has begun. */
   skipBacklog(backlog: OldBacklog): void {
     this.skipped = backlog
-    this.source.machine.paging.timers.beginBacklog(backlog.queues)
+    const { queues, orderLagMs } = backlog
+    const { timers, order } = this.source.machine.paging
+    timers.beginBacklog(queues)
+    if (orderLagMs !== undefined) order.unread = new UnreadOrder(queues, orderLagMs)
+  }
+
+  /** Resolves when more of the backlog is loaded. Returns undefined if the entry need not wait. */
+  awaitOrderFor(batch: CommandBatch): Promise<void> | undefined {
+    const { machine } = this.source
+    const { unread } = machine.paging.order
+    if (unread?.isNeededBy(batch, (key) => machine.readTask(key)) !== true) return undefined
+    return new Promise((resolve) => (this.onProgress = resolve))
   }
 
   /** Loads the timers of a backlog. Those that were set since `beginBacklog` are in memory. */
@@ -134,7 +148,9 @@ export class DueIndexLoader {
     // of that queue are read, since a stored timer may name another lane than its task has.
     const only = backlog === this.skipped ? undefined : new Set(backlog.queues.map(queueOfPart))
     const add: Machine['addLoaded'] = (rows, queueIds) => {
+      this.onProgress?.()
       for (const row of rows) {
+        machine.paging.addOrdered(row)
         if (earlyMs.has(row.dueMs) || (row.kind === 'FIRE' && due.lanes.has(row.key))) continue
         const queueId = row.extra?.queue ?? queueIds?.get(row.number)
         if (!only || only.has(qualifyQueue(row.key, queueId ?? ''))) timers.loadOld(row, queueId)
@@ -147,7 +163,10 @@ export class DueIndexLoader {
     const view = store.view()
     try {
       await this.scan(view, [{ ...range, priority: 'ahead' }], add, wantsMore)
-      if (!this.closed) timers.endBacklog()
+      if (this.closed) return
+      timers.endBacklog()
+      machine.paging.order.unread = undefined
+      this.onProgress?.()
     } finally {
       await view.close()
     }

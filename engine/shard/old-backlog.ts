@@ -1,8 +1,9 @@
 // Decides which part of the due index the next start may load in the background (WHEEL-9). Each
 // flush stores the answer in the meta row, so it always describes the rows beside it. It is no part
-// of the replicated state, and needs no feature level: an older build ignores the field, and leaves
-// it out as soon as it changes any row.
+// of the replicated state. A build that does not know the field leaves it out as soon as it changes
+// any row.
 
+import { shardsSince } from '#base/feature-levels'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { DueCounts, Machine, OldBacklog } from '#machine'
 
@@ -34,21 +35,35 @@ export function findOldBacklog(
   const isUncollected = previous !== undefined && due.countListed() >= tasksMin
   if (!isUncollected && !hasLargeBacklog(due, tasksMin)) return undefined
   // Only complete counts show which queues have old tasks. Until then, the last answer holds.
-  if (dueCounts.untilMs === 0 || dueCounts.changedInScan !== undefined) {
+  if (
+    dueCounts.untilMs === 0 ||
+    dueCounts.changedInScan !== undefined ||
+    machine.paging.order.unread
+  ) {
     return previous && exemptNeededTimers(machine, previous)
   }
-  const untilMs = Math.min(dueCounts.untilMs, Math.floor(nowMs) - ageMsMin)
-  const whole = exemptNeededTimers(machine, { untilMs, queues: [], earlyMs: [] })
-  const backlog =
-    whole && exemptSmallQueues(dueCounts.listTimesBefore(whole.untilMs), whole, tasksMin / 4)
-  return backlog?.queues.length === 0 ? undefined : backlog
+  const maintenanceMs = machine.paging.timers.findFirstMaintenanceMs()
+  const untilMs = Math.min(dueCounts.untilMs, Math.floor(nowMs) - ageMsMin, maintenanceMs)
+  const whole = { untilMs, queues: [], earlyMs: [] }
+  const old = dueCounts.listTimesBefore(untilMs)
+  const backlog = exemptNeededTimers(machine, exemptSmallQueues(old, whole, tasksMin / 4))
+  // Too many early times end the backlog sooner, perhaps before the first task of some queues.
+  const isInside = ({ dueMs }: { dueMs: number }): boolean => dueMs < (backlog?.untilMs ?? 0)
+  const inside = new Set(old.filter(({ times }) => times.some(isInside)).map(({ queue }) => queue))
+  const queues = backlog?.queues.filter((queue) => inside.has(queue)) ?? []
+  return backlog && queues.length > 0 ? { ...backlog, queues } : undefined
 }
 
-/** Leaves out the timers on which applying an entry depends. */
-function exemptNeededTimers({ paging }: Machine, backlog: OldBacklog): OldBacklog | undefined {
-  const maintenanceMs = Math.min(backlog.untilMs, paging.timers.findFirstMaintenanceMs())
-  const orderedMs = paging.listOrderedTimes(maintenanceMs, earlyTimesMax + 1)
-  return addEarlyTimes({ ...backlog, untilMs: maintenanceMs }, orderedMs)
+/** Leaves out the timers on which the entries of other queues depend. */
+function exemptNeededTimers(machine: Machine, backlog: OldBacklog): OldBacklog | undefined {
+  const { timers, order } = machine.paging
+  const untilMs = Math.min(backlog.untilMs, timers.findFirstMaintenanceMs(), machine.clockMs + 1)
+  // Below this level, the next start may be that of a build which would skip those tasks for good.
+  const queues = machine.level >= shardsSince.orderedBacklogs ? backlog.queues : []
+  const { timesMs, lagMs } = order.survey(untilMs, earlyTimesMax + 1, queues)
+  const orderLagMs = order.unread ? Math.max(lagMs ?? 0, backlog.orderLagMs ?? 0) : lagMs
+  const rest = addEarlyTimes({ ...backlog, untilMs }, timesMs)
+  return rest && orderLagMs !== undefined ? { ...rest, orderLagMs } : rest
 }
 
 /** Lets a start load these times first. The backlog ends where they become too many. */

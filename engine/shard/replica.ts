@@ -322,7 +322,7 @@ export class ShardReplica implements StateMachine {
     const { machine, window } = this
     const needed = machine.loadNeeded(batch)
     if (needed !== undefined) return window.ensure(needed)
-    if (window.findShortage(batch) === undefined) return undefined
+    if (window.findShortage(batch) === undefined) return window.awaitOrderFor(batch)
     const load = async (): Promise<void> => {
       const kind = window.findShortage(batch)
       if (kind !== undefined) await window.loadPiece(kind)

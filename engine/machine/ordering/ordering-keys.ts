@@ -5,15 +5,27 @@
 //       Every replica checks this in grants.ts, whatever the leader assumed.
 //   ORDER-8. A task between two attempts is always listed here, because it is loaded at startup. A
 //       task before its first attempt is listed by the time it is due, because its timer has been
-//       loaded from disk by then. So all replicas agree about every due task.
+//       loaded from disk by then. So all replicas agree about every due task. Only an old backlog
+//       is listed later (ORDER-9).
 
 import { defined } from '#base/assert'
 import { IdPool, noId, NumberColumn, plainText, TextColumn } from '#base/compact/columns'
 import { KeyTable } from '#base/compact/key-table'
 import { SortedSets } from '#base/compact/sorted-sets'
-import type { DueRow, Turn } from '../machine.ts'
+import type { DueRow, Turn } from '../records/rows.ts'
+import { qualifyQueue } from '../qualified-name.ts'
+import type { UnreadOrder } from './unread-order.ts'
+
+/** Describes the tasks with ordering keys that are due before some time. */
+export interface OrderSurvey {
+  /** The earliest different due times outside the given queues. */
+  readonly timesMs: number[]
+  /** The `orderLagMs` of a backlog of those queues, or undefined if they have no such task. */
+  readonly lagMs: number | undefined
+}
 
 export class Order {
+  unread: UnreadOrder | undefined
   readonly #orderingKeys = new KeyTable()
   /** The set of each ordering key's tasks, by the key's id. The other columns describe tasks. */
   readonly #roots = new NumberColumn()
@@ -22,6 +34,8 @@ export class Order {
   readonly #taskKeys = new TextColumn(plainText)
   readonly #dueMs = new NumberColumn(Float64Array)
   readonly #isBetween = new NumberColumn()
+  readonly #queueIds = new NumberColumn()
+  readonly #queues = new KeyTable()
 
   get size(): number {
     return this.#ids.size
@@ -37,6 +51,7 @@ export class Order {
   }
 
   remove(row: DueRow): void {
+    if (row.extra?.turn !== undefined) this.unread?.changed.add(row.number)
     const id = this.#find(row)
     if (id === noId) return
     const keyId = this.#orderingKeys.find(row.extra?.turn?.orderingKey ?? '')
@@ -48,18 +63,26 @@ export class Order {
     this.#ids.release(id)
   }
 
-  /** Lists the earliest `limit` different due times before `untilMs`. It visits each task. */
-  listFirstTimes(untilMs: number, limit: number): number[] {
+  /** Visits each task, and lists at most `limit` times. */
+  survey(untilMs: number, limit: number, queues: readonly string[]): OrderSurvey {
+    const queueIds = new Set(queues.map((queue) => this.#queues.find(queue)))
+    let lagMs: number | undefined
     let [times, boundMs] = [new Set<number>(), untilMs]
     const listFirst = (): number[] => [...times].sort((a, b) => a - b).slice(0, limit)
     for (let id = 1, left = this.size; left > 0; id += 1) {
       const dueMs = this.#dueMs.get(id)
       if (dueMs < Infinity) left -= 1
+      if (dueMs < untilMs && queueIds.has(this.#queueIds.get(id))) {
+        // A start lists the tasks between two attempts in any case (ORDER-8).
+        const ownMs = this.#isBetween.get(id) === 1 ? 0 : dueMs - this.#sets.times.get(id)
+        lagMs = Math.max(lagMs ?? 0, ownMs)
+        continue
+      }
       if (dueMs >= boundMs || times.add(dueMs).size < 2 * limit) continue
       times = new Set(listFirst())
       boundMs = Math.max(...times)
     }
-    return listFirst()
+    return { timesMs: listFirst(), lagMs }
   }
 
   has(row: DueRow): boolean {
@@ -109,9 +132,10 @@ export class Order {
     return this.#sets.numbers.get(id) === number ? id : noId
   }
 
-  #insert({ key, number }: DueRow, { orderingKey, atMs }: Turn): number {
+  #insert({ key, number, extra }: DueRow, { orderingKey, atMs }: Turn): number {
     const [id, keyId] = [this.#ids.take(), this.#orderingKeys.add(orderingKey)]
     this.#taskKeys.set(id, key)
+    this.#queueIds.set(id, this.#queues.add(qualifyQueue(key, extra?.queue ?? '')))
     this.#sets.times.set(id, atMs)
     this.#sets.numbers.set(id, number)
     this.#roots.set(keyId, this.#sets.insert(this.#roots.get(keyId), id))

@@ -1,5 +1,6 @@
 // The interface by which a replica measures and bounds the memory of its state machine.
 
+import type { Order } from '../ordering/ordering-keys.ts'
 import type { DueRow } from '../records/rows.ts'
 import type { UnreadRemovals } from '../timers/unread-removals.ts'
 
@@ -21,8 +22,9 @@ export interface Paging {
     endBacklog(): void
     findFirstMaintenanceMs(): number
   }
-  /** Lists the earliest due times of tasks with ordering keys. */
-  listOrderedTimes(untilMs: number, limit: number): number[]
+  readonly order: Pick<Order, 'survey' | 'unread'>
+  /** Adds an old backlog's next timer, if it has an ordering key that is still unread (ORDER-9). */
+  addOrdered(row: DueRow): void
   /** Counts the decoded tasks that are cached. */
   countCached(): number
 }

@@ -17,7 +17,14 @@ export function createPaging(state: State): Paging {
       if (row.kind === 'RESERVATION') timers.unreadReservations.valid.add(row.number)
     },
     timers,
-    listOrderedTimes: (untilMs, limit) => order.listFirstTimes(untilMs, limit),
+    order,
+    addOrdered(row) {
+      if (order.unread === undefined || row.extra?.turn === undefined) return
+      order.unread.last = row
+      if (order.unread.changed.has(row.number)) return
+      order.add(row)
+      timers.set(row, row.extra.queue)
+    },
     countCached: () => tasks.cleanCount,
   }
 }

@@ -1,8 +1,9 @@
 // Positions in the due index, which orders timers by due time and then by their record's number.
-//   WHEEL-9. Every timer of an old backlog belongs to a schedule, or to a waiting task without an
-//       ordering key. Applying an entry does not depend on such timers.
+//   WHEEL-9. Every timer of an old backlog belongs to a schedule, or to a waiting task. Applying an
+//       entry does not depend on such timers, unless it grants a task with an ordering key
+//       (ORDER-9).
 
-interface DuePosition {
+export interface DuePosition {
   readonly dueMs: number
   readonly number: number
 }
@@ -20,9 +21,14 @@ export interface OldBacklog {
   readonly queues: readonly string[]
   /** The timers of these milliseconds are no part of it, and a start loads them first. */
   readonly earlyMs: readonly number[]
+  /**
+   * This is set if `queues` have tasks with ordering keys there. None of their first attempts is
+   * due more than this after its scheduled time, by which it is ordered. Jitter causes such a lag.
+   */
+  readonly orderLagMs?: number | undefined
 }
 
-function comparePositions(a: DuePosition, b: DuePosition): number {
+export function comparePositions(a: DuePosition, b: DuePosition): number {
   return a.dueMs - b.dueMs || a.number - b.number
 }
 

@@ -165,7 +165,12 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
   ),
   stampedFrom: optional(number, { since: 12 }),
   oldBacklog: optional(
-    recordLayout(3, { untilMs: number, queues: listOf(text), earlyMs: numbers }),
+    recordLayout(4, {
+      untilMs: number,
+      queues: listOf(text),
+      earlyMs: numbers,
+      orderLagMs: optional(number, { since: 15 }),
+    }),
     { since: 14 },
   ),
 })
