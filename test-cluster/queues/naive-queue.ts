@@ -35,7 +35,7 @@ export interface Resource extends Limit {
 /** The time that a lease may take to reach its handler, or a result to free its slot. */
 export const transitMs = 40
 /** Order and progress are not judged for this long after an election, or after an outage. */
-const graceMs = { election: 1_000, outage: 8_000 }
+export const graceMs = { election: 1_000, outage: 8_000 }
 
 export function overlaps(a: Span, b: Span): boolean {
   return a.fromMs <= b.untilMs && b.fromMs <= a.untilMs

@@ -12,8 +12,10 @@ import type { VirtualMachine } from '../sim/virtual-machine.ts'
 import { VirtualStream } from '../sim/virtual-stream.ts'
 import { type HeldLease, StreamingWorker } from '../sim/workload/streaming-worker.ts'
 import { duration } from '../sim/workload/wire.ts'
-import type { History, Task } from './naive-queue.ts'
+import { graceMs, type History, type Task } from './naive-queue.ts'
+import type { Report } from './rules.ts'
 import {
+  batchPrefix,
   type Incident,
   type Limit,
   listTasks,
@@ -21,6 +23,8 @@ import {
   type Setup,
   type WorkerSetup,
 } from './setup.ts'
+import { TenantPlayer } from './tenant-play.ts'
+import type { CrowdedSetup } from './tenant-setup.ts'
 
 /** Heartbeats carry the clocks, so the scene's usual slow ticks would make tasks late. */
 const timing = { tickMs: 100, electionTicks: 6, heartbeatTicks: 1 }
@@ -31,15 +35,20 @@ const tenMinutes = duration(600_000)
 /** In every other seed, hardly any record is cached. */
 const tinyBudget = { ...unlimitedBudget, cachedTasksMax: 4 }
 
-export async function play(setup: Setup): Promise<History> {
+/** The tenants of a crowded setup are judged as they play, and `report` gets their violations. */
+export async function play(setup: CrowdedSetup, report: Report): Promise<History> {
   const tasks = listTasks(setup).map((task) => ({ ...task, createdMs: Infinity }))
   const history: History = { tasks, starts: [], pauses: [], outages: [], electionsMs: [] }
-  const { nodes, shards } = setup
-  const answer = (url: string) => ({ delayMs: Number(url.split('/').at(-1)) })
-  const backlog = setup.seed % 2 === 0 ? tinyBudget : undefined
-  await playScene({ nodes, shards, timing, webhook, answer, backlog }, (scene) =>
-    new Player(scene, setup, history).run(),
-  )
+  const { nodes, shards, crowd } = setup
+  let tenants: TenantPlayer | undefined
+  const answer = (url: string) => tenants?.answer(url) ?? { delayMs: Number(url.split('/').at(-1)) }
+  const backlog = crowd?.budget ?? (setup.seed % 2 === 0 ? tinyBudget : undefined)
+  const cpu = crowd?.cpuSlowdown === undefined ? {} : { cpuSlowdown: crowd.cpuSlowdown }
+  await playScene({ nodes, shards, timing, webhook, answer, backlog, ...cpu }, (scene) => {
+    const player = new Player(scene, setup, history)
+    tenants = crowd && new TenantPlayer(scene, player, crowd, report)
+    return player.run(tenants)
+  })
   history.starts.sort((a, b) => a.fromMs - b.fromMs)
   return history
 }
@@ -63,7 +72,14 @@ class Player {
     return this.#scene.nowMs - this.#zeroMs
   }
 
-  async run(): Promise<void> {
+  get calmFromMs(): number {
+    const { electionsMs, outages } = this.#history
+    if (this.#scene.deaths.length > outages.length) return Infinity
+    const afterOutageMs = (outages.at(-1)?.untilMs ?? -Infinity) + graceMs.outage
+    return Math.max(0, afterOutageMs, (electionsMs.at(-1) ?? -Infinity) + graceMs.election)
+  }
+
+  async run(tenants: TenantPlayer | undefined): Promise<void> {
     const { queues, workers, incidents, lengthMs } = this.#setup
     const { tasks, starts } = this.#history
     for (const { id, agingMs } of queues) {
@@ -71,13 +87,16 @@ class Player {
       await this.#scene.call('CreateQueue', { queue: { ...queue, attemptTimeout: tenMinutes } })
     }
     await this.#setLimits((limit) => limit)
+    await tenants?.prepare()
     await this.sim.pause(2_000)
     this.#zeroMs = this.#scene.nowMs
-    this.#spawn(0, () => this.#watchElections())
-    for (const worker of workers) this.#spawn(worker.fromMs, () => this.#work(worker))
+    this.spawn(0, () => this.#watchElections())
+    for (const worker of workers) this.spawn(worker.fromMs, () => this.#work(worker))
     for (const atMs of new Set(tasks.map(({ createMs }) => createMs))) {
-      this.#spawn(atMs, () => this.#create(tasks.filter(({ createMs }) => createMs === atMs)))
+      this.spawn(atMs, () => this.#create(tasks.filter(({ createMs }) => createMs === atMs)))
     }
+    const tenantsDone = Promise.withResolvers<void>()
+    if (tenants) this.spawn(0, () => tenants.run(lengthMs).then(tenantsDone.resolve))
     for (const incident of incidents) {
       await this.sim.pause(incident.atMs - this.nowMs)
       await this.#cause(incident)
@@ -91,10 +110,11 @@ class Player {
       slots: 500,
       handlers: [],
     }
-    this.#spawn(0, () => this.#work(last))
+    this.spawn(0, () => this.#work(last))
     while (this.nowMs < lengthMs + 30_000 && this.#listUnstarted().length > 0)
       await this.sim.pause(250)
-    for (const { taskId, node, fromMs, untilMs } of this.#scene.requests()) {
+    if (tenants) await tenantsDone.promise
+    for (const { taskId, node, fromMs, untilMs } of this.#scene.requests(batchPrefix)) {
       const death = this.#scene.deaths.find((one) => one.node === node && one.atMs >= fromMs)
       const endMs = Math.min(untilMs, death?.atMs ?? Infinity)
       starts.push({
@@ -105,7 +125,7 @@ class Player {
     }
   }
 
-  #spawn(afterMs: number, act: () => Promise<void>): void {
+  spawn(afterMs: number, act: () => Promise<void>): void {
     const { violations } = this.#scene.cluster
     this.sim
       .pause(afterMs)

@@ -2,13 +2,9 @@
 // queue exceeds or wastes a limit, leaves a task waiting, or starts tasks in the wrong order.
 // Run: slow
 
-import assert from 'node:assert/strict'
 import test from 'node:test'
-import { inspect } from 'node:util'
 import { listSeeds } from '#seeds'
-import { type History, NaiveQueue } from './naive-queue.ts'
-import { play } from './play.ts'
-import { checkOrder, checkProgress, checkSafety, type Report } from './rules.ts'
+import { checkSetup } from './check-setup.ts'
 import { drawSetup } from './setup.ts'
 
 /** These seeds have found faults. They run here because a process for each would cost more. */
@@ -28,46 +24,6 @@ const isChosen = Boolean(process.env['SEED'] || process.env['SEEDS'])
 
 for (const seed of [...listSeeds(8), ...(isChosen ? [] : pinnedSeeds)]) {
   const setup = drawSetup(seed)
-  test(`seed ${seed} behaves as one queue (shards: ${setup.shards}, nodes: ${setup.nodes})`, async () => {
-    const fail = (...lines: string[]): never =>
-      assert.fail(
-        [
-          ...lines,
-          format(setup),
-          `Repeat it with: SEED=${seed} SEEDS=1 npm test -- queue-model`,
-        ].join('\n'),
-      )
-    const history = await play(setup).catch((error: unknown) => fail(inspect(error)))
-    const queue = new NaiveQueue(setup, history)
-    const broken = new Map<string, string>()
-    const report: Report = (rule, atMs, text) => {
-      if (!broken.has(rule))
-        broken.set(rule, `[${rule}] at ${atMs} ms, ${text}\n${formatTimeline(history, atMs)}`)
-    }
-    for (const check of [checkSafety, checkProgress, checkOrder]) check(queue, report)
-    const { pauses, outages, electionsMs } = history
-    if (broken.size > 0) fail(...broken.values(), format({ pauses, outages, electionsMs }))
-  })
-}
-
-function format(value: object): string {
-  return inspect(value, { depth: 4, breakLength: 170 })
-}
-
-/** Lists the starts around a moment, and marks those after it with a plus. */
-function formatTimeline({ starts }: History, atMs: number): string {
-  const next = starts.findLastIndex(({ fromMs }) => fromMs <= atMs) + 1
-  const lines = starts
-    .slice(Math.max(0, next - 10), next + 3)
-    .map(({ task, worker, fromMs, untilMs }) => {
-      const update =
-        task.change?.type === 'update'
-          ? ` (${task.change.priority} from ${task.change.untilMs})`
-          : ''
-      const { id, queue, key, priority, dueMs, target } = task
-      const when = `${fromMs > atMs ? '+' : ' '} ${fromMs}..${untilMs}`
-      const facts = `${queue}/${key}, priority ${priority}${update}, due ${dueMs}`
-      return `  ${when} ${id} at ${worker?.id ?? target}: ${facts}`
-    })
-  return lines.join('\n')
+  test(`seed ${seed} behaves as one queue (shards: ${setup.shards}, nodes: ${setup.nodes})`, () =>
+    checkSetup(setup, 'queue-model'))
 }

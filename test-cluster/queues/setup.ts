@@ -11,6 +11,8 @@ export type WorkerSetup = Setup['workers'][number]
 export type Incident = Setup['incidents'][number]
 export type TaskSetup = ReturnType<typeof listTasks>[number]
 
+/** The ids of the model's own tasks begin with this. */
+export const batchPrefix = 'b'
 export const noLimit: Limit = { rate: 0, burst: 0, concurrency: 0 }
 
 export function drawSetup(seed: number) {
@@ -52,7 +54,7 @@ export function drawSetup(seed: number) {
     const runMs = prng.pick([1, 20, 20, 100, 100, 300, 2_000, isSerial ? 50 : 0.8 * lengthMs])
     const isCrowd = at === 0 && hasKeys && oneIn(6)
     return {
-      id: `b${at}`,
+      id: `${batchPrefix}${at}`,
       count: runMs > 300 ? 2 : isCrowd ? 600 : prng.pick([5, 30, 60, 120]),
       queue: prng.pick(queueIds),
       /** This is a worker's handler, or one of the hosts `bank` and `shop`. */

@@ -1,5 +1,5 @@
-// A simulation workload for queue limits. Many tasks fall due at once in two queues, one with a
-// rate limit and one with a concurrency limit, and neither limit may be exceeded.
+// A simulation workload for limits. Many tasks fall due at once behind the rates of a queue, a key
+// and a host, and behind a queue's concurrency limit. None of these may be exceeded.
 
 import type { Arrival } from '../receivers.ts'
 import { ExtraTasks, type ExtraWorkload, type WorkloadContext } from './extra-workload.ts'
@@ -9,9 +9,14 @@ const perQueue = 40
 const ratePerSecond = 20
 const burst = 4
 const concurrentMax = 3
+const rate = { maxDispatchesPerSecond: ratePerSecond, maxBurstSize: burst }
+const host = 'https://limited.example'
+/** The settings of each queue, and the fields of its tasks. */
 const queues = {
-  paced: { maxDispatchesPerSecond: ratePerSecond, maxBurstSize: burst },
-  narrow: { maxConcurrentDispatches: concurrentMax },
+  paced: [{ rateLimit: rate }, {}],
+  narrow: [{ rateLimit: { maxConcurrentDispatches: concurrentMax } }, {}],
+  keyed: [{ defaultKeyLimit: rate }, { concurrencyKey: 'customer' }],
+  hosted: [{}, { target: { webhook: { url: `${host}/` } } }],
 } as const
 type QueueId = keyof typeof queues
 /** The lead time lets every node learn of the queues, and lets all tasks be created. */
@@ -43,17 +48,24 @@ export class Limited implements ExtraWorkload {
 
   async run(): Promise<void> {
     const { api } = this.sim
-    for (const [queueId, rateLimit] of Object.entries(queues)) {
-      const queue = { queueId, rateLimit, slowStart: duration(0) }
+    const set = await api.write(
+      'TargetService/SetHostLimit',
+      { host, limit: rate },
+      { isFirm: true },
+    )
+    if (set.outcome !== 'done') return
+    for (const [queueId, [settings]] of Object.entries(queues)) {
+      const queue = { queueId, ...settings, slowStart: duration(0) }
       const told = await api.write('QueueService/CreateQueue', { queue }, { isFirm: true })
       if (told.outcome !== 'done') return
     }
     const dueMs = Math.ceil(api.nowMs) + aheadMs
-    const names = Object.keys(queues).flatMap((queueId) =>
-      Array.from({ length: perQueue }, (_, i) => ({ queueId, name: `${queueId} ${i}` })),
-    )
     await Promise.all(
-      names.map(({ queueId, name }) => this.tasks.make(name, dueMs, { queue: queueId })),
+      Object.entries(queues).flatMap(([queue, [, fields]]) =>
+        Array.from({ length: perQueue }, (_, i) =>
+          this.tasks.make(`${queue} ${i}`, dueMs, { queue, ...fields }),
+        ),
+      ),
     )
   }
 
@@ -66,16 +78,20 @@ export class Limited implements ExtraWorkload {
       violated(`${count} attempts of a queue that may have ${concurrentMax}`)
   }
 
-  /** Checks that no interval has more starts than the rate allows, plus one burst. */
   judge(): void {
+    for (const queue of ['paced', 'keyed', 'hosted'] as const) this.judgeRate(queue)
+  }
+
+  /** Checks that no interval has more starts than the rate allows, plus one burst. */
+  private judgeRate(queue: QueueId): void {
     const { violated, api } = this.sim
-    const began = this.listStartTimes('paced')
+    const began = this.listStartTimes(queue)
     if (began.length > 0) api.sim.history.saw('limited rate')
     for (const [first, fromMs] of began.entries()) {
       for (const [others, untilMs] of began.slice(first).entries()) {
         const most = computeMaxStarts(untilMs - fromMs)
         if (others < most) continue
-        violated(`${others + 1} starts within ${untilMs - fromMs} ms, ${most} are allowed`)
+        violated(`${queue}: ${others + 1} starts in ${untilMs - fromMs} ms, ${most} are allowed`)
         return
       }
     }

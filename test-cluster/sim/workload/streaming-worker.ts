@@ -26,6 +26,7 @@ interface Options {
   readonly api: Pick<RecordingClient, 'nowMs' | 'prng'> & {
     readonly sim: Pick<RecordingClient['sim'], 'pause'>
   }
+  readonly namespace?: string
   readonly workerId: string
   readonly queues: string[]
   /** By default the worker accepts every handler. */
@@ -79,6 +80,7 @@ export class StreamingWorker {
     })
     this.#stream.write({
       hello: {
+        namespace: this.#options.namespace ?? '',
         workerId,
         queues,
         handlers,

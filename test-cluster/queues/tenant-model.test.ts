@@ -1,0 +1,18 @@
+// Runs the queue model among dozens of other tenants, on nodes with tiny budgets. A failure means
+// that one tenant's backlog delays another, exhausts a node's memory, or is explained wrongly.
+// Run: slow, own process
+
+import test from 'node:test'
+import { listSeeds } from '#seeds'
+import { checkSetup } from './check-setup.ts'
+import { drawCrowdedSetup, drawFloodedSetup } from './tenant-setup.ts'
+
+/** One seed in this many is short of CPU instead of memory. */
+const floodOneIn = 7
+
+for (const seed of listSeeds(21).filter((one) => one % floodOneIn === 0)) {
+  const isFlooded = seed % floodOneIn === 0
+  const setup = isFlooded ? drawFloodedSetup(seed) : drawCrowdedSetup(seed)
+  test(`the tenants of seed ${seed} share ${isFlooded ? 'a slow node' : 'little memory'}`, () =>
+    checkSetup(setup, 'tenant-model'))
+}
