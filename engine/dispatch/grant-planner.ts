@@ -19,7 +19,7 @@ import type { ResourceQueues } from './hosts/resource-queues.ts'
 import { pauseCondition, StartConditions } from './pass/start-conditions.ts'
 import { SlotLanes } from './slots/slot-lanes.ts'
 import { WaitTimeouts } from './wait-lists/wait-timeouts.ts'
-import { Overflow } from './wait-lists/overflow.ts'
+import type { Overflow } from './memory/overflow.ts'
 import { mergePlans, createPlan, type WorkPlan } from './pass/work-plan.ts'
 
 /** The maximum number of leases that one log entry grants. */
@@ -95,7 +95,7 @@ export class GrantPlanner {
     const appliedIndex = (): number => due().machine.appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
     this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
-    this.#overflow = new Overflow(due, limits.waiting)
+    this.#overflow = limits.overflow
     this.#handshakes =
       options.handshakes && new HandshakeWaits(options.handshakes, this.#contender, wakeIn)
     this.#conditions = new StartConditions([

@@ -117,4 +117,5 @@ export {
 } from './schedules/jittered-runs.ts'
 export { buildBucketKey } from './records/stored-buckets.ts'
 export * from './timers/positions.ts'
-export { nameQueueParts, queueOfPart, type QueueParts } from './timers/queue-parts.ts'
+export { TaskAccounts } from './timers/task-accounts.ts'
+export { type MemoryAccount, MemoryAccounts, type MemoryPool } from './store/memory-accounts.ts'

@@ -14,7 +14,12 @@ import { readTaskOrBufferedRun, type RecordReader } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { ShardLimits } from '#engine/dispatch/permits/shard-limits'
 import type { Proposer } from './proposer.ts'
-import { explainWaitReason, findWaitReason, type WaitSources } from './reports/wait-reason.ts'
+import {
+  explainWaitReason,
+  findWaitReason,
+  type WaitSources,
+  waitsForMemory,
+} from './reports/wait-reason.ts'
 import type {
   AnswerOf,
   ReadRequest,
@@ -85,6 +90,10 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
   }
 
   /** The lines that this replica has formed as a leader. */
+  get overflow(): ShardLimits['overflow'] | undefined {
+    return this.options.limiter?.overflow
+  }
+
   get waiting(): ShardLimits['waiting'] | undefined {
     return this.options.limiter?.waiting
   }
@@ -133,6 +142,9 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
       ...(this.handle.isLeader
         ? { holds: tasks.map((task) => task && describe(due, task, this.reasons)) }
         : {}),
+      ...(request.explains === true && {
+        lackMemory: tasks.map((task) => task !== undefined && waitsForMemory(due, task)),
+      }),
     }
   }
 

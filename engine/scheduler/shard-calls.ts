@@ -101,6 +101,8 @@ export interface WriteAnswer {
   readonly areReserved?: readonly boolean[]
   /** The reason why each task waits. It is set only for a read on the leader. */
   readonly holds?: readonly (WaitReason | undefined)[]
+  /** Whether each task waits for memory. Older nodes would not understand it as a reason. */
+  readonly lackMemory?: readonly boolean[]
 }
 
 export interface ReadRequest extends Consistency {

@@ -1,20 +1,21 @@
 // Loads timers from the due index on disk into the timing wheels, for a window of time ahead of the
-// clock. All tasks of the window are loaded, except those of a capped queue (BACKLOG-4). If it
+// clock. All tasks of the window are loaded, except those of a capped account (BACKLOG-4). If it
 // holds more removals than the budget allows, the rest are noted as "unread spans", and are loaded
 // in pieces as they are needed. A start skips an old backlog (old-backlog.ts), and loads it while
 // the shard serves its other queues.
 
 import type { Clock } from '#base/clock'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import { buildShare } from '#engine/dispatch/lanes/queue-assignment'
 import {
   type CommandBatch,
   type DueRow,
   limits,
   type Machine,
+  type MemoryAccount,
   type OldBacklog,
   positionAfter,
   qualifyQueue,
-  queueOfPart,
   type RemovalKind,
   trimSpans,
   UnreadOrder,
@@ -136,29 +137,38 @@ export class DueIndexLoader {
     return new Promise((resolve) => (this.onProgress = resolve))
   }
 
-  /** Loads the timers of a backlog. Those that were set since `beginBacklog` are in memory. */
-  async loadBacklog(backlog: OldBacklog, nextSlice: () => Promise<void>): Promise<void> {
+  /**
+   * Loads the timers that a start has skipped, or those of `reloading` accounts. The timers that
+   * were set since `beginBacklog` are in memory.
+   */
+  async loadBacklog(
+    backlog: OldBacklog,
+    nextSlice: () => Promise<void>,
+    reloading?: readonly MemoryAccount[],
+  ): Promise<void> {
     const { store, group, machine, due } = this.source
     const { timers } = machine.paging
     await this.loading
     if (this.closed) return
     const range = keys.dueRange(group, { fromMs: 0, untilMs: backlog.untilMs })
     const earlyMs = new Set(backlog.earlyMs)
-    // A start has skipped the old timers of all queues, but a cap only those of its own. All parts
-    // of that queue are read, since a stored timer may name another lane than its task has.
-    const only = backlog === this.skipped ? undefined : new Set(backlog.queues.map(queueOfPart))
+    // A reload reads whole queues, since a stored timer may name another lane than its task has.
+    const only = reloading && new Set(reloading.map(({ queue }) => queue))
     const add: Machine['addLoaded'] = (rows, queueIds) => {
       this.onProgress?.()
       for (const row of rows) {
         machine.paging.addOrdered(row)
-        if (earlyMs.has(row.dueMs) || (row.kind === 'FIRE' && due.lanes.has(row.key))) continue
         const queueId = row.extra?.queue ?? queueIds?.get(row.number)
-        if (!only || only.has(qualifyQueue(row.key, queueId ?? ''))) timers.loadOld(row, queueId)
+        const queue = qualifyQueue(row.key, queueId ?? '')
+        if (earlyMs.has(row.dueMs) || only?.has(queue) === false) continue
+        if (row.kind === 'FIRE' && due.lanes.has(row.key))
+          due.lanes.reconcile(row.key, buildShare(queue, row.extra))
+        else timers.loadOld(row, queueId)
       }
     }
     const wantsMore = async (): Promise<boolean> => {
       await nextSlice()
-      return !only || backlog.queues.some((queue) => !timers.unlistedQueues.has(queue))
+      return reloading?.some(({ state }) => state === 'reloading') ?? true
     }
     const view = store.view()
     try {

@@ -16,6 +16,7 @@ import {
   emptyShardMeta,
   type Machine,
   type MachineEvent,
+  type MemoryAccount,
   type OldBacklog,
   type RecordChange,
   type RevokedLease,
@@ -215,24 +216,30 @@ export class ShardReplica implements StateMachine {
     this.treatFailureAsFatal(oldBacklog ? this.loadBacklog(oldBacklog) : loading)
   }
 
-  private async loadBacklog(backlog: OldBacklog, window = this.window): Promise<void> {
-    await window.loadBacklog(backlog, () => this.background.nextUrgentSlice())
+  private async loadBacklog(
+    backlog: OldBacklog,
+    window = this.window,
+    reloading?: readonly MemoryAccount[],
+  ): Promise<void> {
+    await window.loadBacklog(backlog, () => this.background.nextUrgentSlice(), reloading)
     this.onApplied()
   }
 
-  /** Starts to load the timers that were left on disk for lack of memory (BACKLOG-4). */
-  relistQueues(wanted: readonly string[]): void {
+  /** Starts to load the timers of the capped accounts that have room again (BACKLOG-4). */
+  reloadCapped(): void {
     const { window } = this
     const { timers } = this.current.paging
     // While a snapshot is being installed, `window` may belong to the outgoing machine.
     if (isLoadingTimers(this.current) || this.handle?.appliedMeta() === undefined) return
-    const queues = wanted.filter((queue) => timers.unlistedQueues.delete(queue))
-    if (queues.length === 0) return
-    const backlog = { untilMs: timers.boundMs, queues, earlyMs: [] }
-    timers.beginBacklog(queues)
+    const accounts = timers.accounts.beginReload()
+    if (accounts.length === 0) return
+    const backlog = { untilMs: timers.boundMs, queues: [], earlyMs: [] }
+    timers.beginBacklog([])
     window.hasRelisted = true
     // The latest of those timers reach the due index only with a flush.
-    this.treatFailureAsFatal(this.waitUntilFlushed().then(() => this.loadBacklog(backlog, window)))
+    this.treatFailureAsFatal(
+      this.waitUntilFlushed().then(() => this.loadBacklog(backlog, window, accounts)),
+    )
   }
 
   /** A state that an older build restored has no payload sums, so its tasks are scanned once. */

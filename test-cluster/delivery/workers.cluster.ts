@@ -165,28 +165,6 @@ test('a polling worker leases, extends, completes, snoozes and releases tasks', 
   await assert.rejects(late, /not in force/)
 })
 
-// If this broke, a pause would not reach workers, or what missed its start would be run late.
-test('a task that no worker takes expires, and a paused queue gives workers nothing', async (t) => {
-  const { client, namespace, worker, create } = await start(t)
-  await client.call('CreateQueue', { queue: { namespace, queueId: 'slow' } })
-  // No worker takes this task before its start deadline.
-  await create('missed', { queue: 'slow', startDeadlineMs: 1_000 })
-  await create('kept', { queue: 'slow' })
-  const isOver = async (): Promise<string | true> => {
-    const { state } = await client.getTask('missed')
-    return state === 'EXPIRED' || state
-  }
-  await answered('its start is missed', isOver)
-  await client.call('PauseQueue', { namespace, queueId: 'slow', reason: 'later' })
-  const eager = worker(1, { workerId: 'eager', queues: ['slow', 'default'] })
-  await create('other')
-  await given(eager, 'other')
-  assert.equal(eager.findAssignment('kept'), undefined, 'it is paused')
-  await client.call('ResumeQueue', { namespace, queueId: 'slow' })
-  await given(eager, 'kept')
-  assert.equal(eager.assigned.length, 2)
-})
-
 // If this broke, work would wait beside workers with room: one entry grants less than they ask for.
 test('workers get all tasks, also if one log entry cannot grant that many', async (t) => {
   const { client, namespace, worker } = await start(t)

@@ -322,9 +322,9 @@ export const machineMutants: readonly Mutant[] = [
     id: 'cancelled-stays-held',
     rule: 'READY-4',
     file: 'engine/dispatch/lanes/ready.ts',
-    find: `    this.#taken.delete(key)
+    find: `this.memory.refundMoving(key)
     this.leave(key)`,
-    replace: `    this.#taken.delete(key)
+    replace: `this.memory.refundMoving(key)
     leave(this.#ready, key)`,
     effect: 'tasks that were cancelled in a paused queue pile up in memory',
   },

@@ -133,7 +133,7 @@ for (const [where, count] of [
 
 for (const kind of ['jobs', 'webhooks']) {
   test(`BACKLOG-2: ${kind} without memory for their lines keep their order and delay no other queue`, async () => {
-    const fewLines = { ...backlog, linesMax: 1, linesPerQueueMin: 4 }
+    const fewLines = { ...backlog, linesMax: 5 }
     await playScene({ nodes: 1, shards: 1, backlog: fewLines }, async (scene) => {
       const defaultKeyLimit = { maxDispatchesPerSecond: 1, maxBurstSize: 1 }
       const job = { target: { worker: { handler: 'send' } } }
@@ -157,7 +157,7 @@ for (const kind of ['jobs', 'webhooks']) {
       // After a second the keys have tokens again, and their lines empty.
       await scene.pass(0.5)
       const [shard] = scene.cluster.machines[0]?.process?.node?.shards.locals.values() ?? []
-      assert.equal(shard?.waiting?.countLines(), 1 + fewLines.linesPerQueueMin)
+      assert.equal(shard?.waiting?.countLines(), fewLines.linesMax)
       await scene.createTasks('other', 1, job)
       assert.deepEqual(await lease('default'), ['other-0'])
       const ids: string[] = []
@@ -174,7 +174,7 @@ for (const kind of ['jobs', 'webhooks']) {
 }
 
 test('BACKLOG-2: a tenant that has used up the lines does not make another wait for all', async () => {
-  const fewLines = { ...backlog, linesMax: 1, linesPerQueueMin: 4 }
+  const fewLines = { ...backlog, linesMax: 20 }
   await playScene({ nodes: 1, shards: 1, backlog: fewLines }, async (scene) => {
     const job = { target: { worker: { handler: 'send' } }, fairness: { key: 'big' } }
     await scene.createTasks('first', 1, job)
@@ -193,7 +193,7 @@ test('BACKLOG-2: a tenant that has used up the lines does not make another wait 
 })
 
 test('BACKLOG-2: jobs that have used up the lines keep out no other handler or priority', async () => {
-  const fewLines = { ...backlog, linesMax: 1, linesPerQueueMin: 4 }
+  const fewLines = { ...backlog, linesMax: 10 }
   await playScene({ nodes: 1, shards: 1, backlog: fewLines }, async (scene) => {
     const job = { target: { worker: { handler: 'send' } } }
     await scene.createTasks('big', 20, (at) => ({ ...job, concurrencyKey: `c${at}` }))
@@ -209,21 +209,48 @@ test('BACKLOG-2: jobs that have used up the lines keep out no other handler or p
   })
 })
 
-test('BACKLOG-2: a queue that has used up the lines leaves a reserve to smaller ones', async () => {
-  const fewLines = { ...backlog, linesMax: 100, linesPerQueueMin: 4 }
+test('BACKLOG-6: a queue gives up lines for a later one, and its keys keep their order', async () => {
+  const fewLines = { ...backlog, linesMax: 100 }
   await playScene({ nodes: 1, shards: 1, backlog: fewLines }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
     const job = (at: number) => ({
       target: { worker: { handler: 'send' } },
-      concurrencyKey: `c${at}`,
+      concurrencyKey: `c${at % 100}`,
     })
-    await scene.createTasks('big', 100, job)
+    await scene.createTasks('big', 200, job)
     await scene.pass(2)
-    await scene.createTasks('more', 5, (at) => job(100 + at))
-    await scene.createTasks('small', 8, (at) => ({ ...job(at), queue: 'mail' }))
-    await scene.pass(2)
+    await scene.createTasks('small', 40, (at) => ({ ...job(at), queue: 'mail' }))
+    await scene.pass(5)
+    await scene.createTasks('more', 100, job)
     const [shard] = scene.cluster.machines[0]?.process?.node?.shards.locals.values() ?? []
-    assert.equal(shard?.waiting?.countLines(), 108)
+    const lines = Object.groupBy(shard?.waiting?.listLines() ?? [], ({ queueId }) => queueId)
+    // Half of the reserve stays in use.
+    assert.deepEqual([lines['mail']?.length, lines['default']?.length], [40, 65])
+    const ids: string[] = []
+    await scene.waitUntil(async () => {
+      const poll = { workerId: 'w', queues: ['default'], maxTasks: 20, wait: duration(100) }
+      const { assignments } = await scene.call('LeaseTasks', poll)
+      return ids.push(...assignments.map(({ task }) => task?.taskId ?? '')) >= 300
+    })
+    for (const [key, starts] of Map.groupBy(ids, (id) => Number(id.split('-')[1]) % 100)) {
+      assert.deepEqual(starts, [`big-${key}`, `big-${key + 100}`, `more-${key}`])
+    }
+  })
+})
+
+test('a job that no worker takes expires, whether it has a line, has lost it or never got one', async () => {
+  await playScene({ nodes: 1, shards: 1, backlog: { ...backlog, linesMax: 20 } }, async (scene) => {
+    await scene.createTasks('missed', 30, (at) => ({
+      target: { worker: { handler: 'send' } },
+      concurrencyKey: `c${at}`,
+      startDeadline: duration(10_000),
+    }))
+    await scene.createTasks('later', 8, (at) => ({ target: { worker: { handler: `h${at}` } } }))
+    await scene.pass(12)
+    for (let at = 0; at < 30; at += 1) {
+      const { task } = await scene.call('GetTask', { taskId: `missed-${at}` })
+      assert.equal(task?.state, 'TASK_STATE_EXPIRED', task?.taskId)
+    }
   })
 })
 

@@ -79,7 +79,7 @@ for (const nodes of [1, 3]) {
       await scene.pass(1)
       await scene.createTasks('unlisted', 208, { delay: duration(5_000) })
       await scene.pass(1)
-      assert.deepEqual([listCapped(scene), readUsage(scene)], [['default/default'], 0.92])
+      assert.deepEqual([listCapped(scene), readUsage(scene)], [['default/default'], 0.94])
       const requests = await scene.awaitArrivals('', 300)
       assert.equal(new Set(requests.map(({ taskId }) => taskId)).size, 300)
       await scene.pass(70)
@@ -99,34 +99,44 @@ test('BACKLOG-4: a queue with ordering keys is not capped, since that would save
     assert.equal((await lease(scene, 'default')).length, 1)
   }))
 
-/** Runs a script once 92 tasks have capped the queue `mail`. */
+/** Runs a script once 92 tasks have filled the share of the queue `mail`. */
 function playCapped(nodes: number, fields: SceneTask, script: (scene: Scene) => Promise<void>) {
   return playScene({ nodes, shards: nodes, backlog: budget }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
     await scene.createTasks('spam', 92, { ...mail, ...fields })
-    await scene.pass(10)
+    await scene.pass(1)
+    await scene.createTasks('excess', 6, { ...mail, ...fields })
+    await cancel(scene, 'excess', 6)
+    await scene.pass(9)
     assert.deepEqual(listCapped(scene), ['default/mail'])
     await script(scene)
   })
 }
 
-test('BACKLOG-4: beside a full queue, another is capped only while it is large itself', () =>
-  playScene({ nodes: 1, shards: 1, backlog: budget }, async (scene) => {
-    await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
-    await scene.createTasks('small', 2, job)
-    await scene.createTasks('spam', 105, mail)
-    await scene.pass(2)
-    assert.deepEqual(await lease(scene, 'default'), listIds('small', 2))
+for (const [when, delayMs] of Object.entries({ due: 0, 'soon due': 20_000 })) {
+  test(`BACKLOG-6: a full queue returns its newest tasks to disk for a later queue (${when})`, () =>
+    playCapped(1, { delay: duration(delayMs) }, async (scene) => {
+      await scene.createTasks('later', 40, job)
+      await scene.pass(15)
+      assert.deepEqual([listCapped(scene), readUsage(scene)], [['default/mail'], 0.94])
+      const { explanations } = await scene.call('ExplainTask', { taskId: 'spam-54' })
+      assert.equal(explanations[1]?.code, 'MEMORY')
+      assert.deepEqual(await lease(scene, 'mail'), listIds('spam', 54))
+      await scene.pass(2)
+      assert.deepEqual(await lease(scene, 'mail'), listIds('spam', 92).slice(54))
+      assert.deepEqual(await lease(scene, 'default'), listIds('later', 40))
+    }))
 
-    await scene.createTasks('large', 20, job)
-    await scene.pass(2)
-    await scene.createTasks('unlisted', 1, job)
-    assert.deepEqual(listCapped(scene), ['default/default', 'default/mail'])
-    await cancel(scene, 'large', 20)
-    await scene.pass(2)
-    assert.deepEqual(await lease(scene, 'default'), ['unlisted-0'])
-    assert.deepEqual(listCapped(scene), ['default/mail'])
-  }))
+  test(`BACKLOG-4: a listed task that leaves a full queue is not evicted with it (${when})`, () =>
+    playCapped(1, { delay: duration(delayMs) }, async (scene) => {
+      const task = { taskId: 'spam-91', queue: 'default' }
+      await scene.call('UpdateTask', { task, updateMask: { paths: ['queue'] } })
+      await scene.pass(15)
+      await scene.createTasks('later', 40, job)
+      await scene.pass(2)
+      assert.deepEqual(await lease(scene, 'default'), ['spam-91', ...listIds('later', 40)])
+    }))
+}
 
 test('BACKLOG-4: neither a cap nor its end lists the tasks of other queues twice', () =>
   playCapped(1, {}, async (scene) => {
@@ -167,11 +177,11 @@ test('BACKLOG-4: a relisting is no start, and loses nothing if a new cap cuts it
     await scene.createTasks('unlisted', 9, mail)
     const shards = scene.cluster.machines[0]?.process?.node?.shards ?? assert.fail()
     for (const { replica } of shards.locals.values()) {
-      const { unlistedQueues } = replica.machine.paging.timers
-      const parts = [...unlistedQueues]
-      replica.relistQueues(parts)
+      const { accounts } = replica.machine.paging.timers
+      for (const account of accounts.incomplete) account.share = Infinity
+      replica.reloadCapped()
       assert.deepEqual([replica.isSorting, shards.isLoading], [true, false])
-      for (const part of parts) unlistedQueues.add(part)
+      for (const account of accounts.incomplete) accounts.cap(account)
     }
     await scene.pass(5)
     await cancel(scene, 'spam', 92)
@@ -183,16 +193,16 @@ test('BACKLOG-4: a stuck tenant keeps out no other tenant or priority of its que
     const receipt = { queue: 'mail', target: { worker: { handler: 'receipt' } } }
     await scene.createTasks('unlisted', 9, { ...mail, fairness: { key: 'big' } })
     await scene.createTasks('urgent', 1, { ...receipt, fairness: { key: 'big' }, priority: 9 })
-    // This tenant grows until it is capped too, and must be relisted while the other is stuck.
-    for (const name of ['first', 'second']) {
-      await scene.createTasks(name, 4, { ...receipt, fairness: { key: 'small' } })
-      await scene.pass(1)
-    }
-    assert.deepEqual(await lease(scene, 'mail', ['receipt']), ['urgent-0', ...listIds('first', 4)])
-    await scene.pass(2)
-    assert.deepEqual(await lease(scene, 'mail', ['receipt']), listIds('second', 4))
+    await scene.createTasks('small', 8, { ...receipt, fairness: { key: 'small' } })
     await scene.pass(1)
-    assert.equal(readUsage(scene), 0.92)
+    assert.deepEqual(await lease(scene, 'mail', ['receipt']), ['urgent-0', ...listIds('small', 8)])
+    // This tenant is capped too, and must be reloaded while the other is stuck.
+    await scene.createTasks('large', 80, { ...receipt, fairness: { key: 'large' } })
+    await scene.pass(1)
+    const ids = await lease(scene, 'mail', ['receipt'])
+    assert.ok(ids.length < 80)
+    await scene.pass(2)
+    assert.deepEqual([...ids, ...(await lease(scene, 'mail', ['receipt']))], listIds('large', 80))
   }))
 
 test('BACKLOG-4: tasks that have ended during a load do not keep a follower full', () =>
@@ -214,11 +224,11 @@ test('BACKLOG-4: tasks that have ended during a load do not keep a follower full
     assert.ok(readUsage(scene) < 0.7)
   }))
 
-test('BACKLOG-4: a whole queue is capped if the cap of a part does not stop its growth', () =>
+test('BACKLOG-4: a queue gets no more memory by using more priorities', () =>
   playCapped(1, {}, async (scene) => {
     for (const priority of [1, 2]) {
       await scene.createTasks(`lane${priority}`, 20, { ...mail, priority })
       await scene.pass(1)
     }
-    assert.equal(readUsage(scene), 1.12)
+    assert.equal(readUsage(scene), 0.94)
   }))

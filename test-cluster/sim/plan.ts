@@ -121,9 +121,9 @@ const starvedRuns = 5
 const stallRuns = 8
 /** One in this many runs has peaks. They are slow, so the quick tests' seeds have none. */
 const peakRuns = 5
-/** Two in this many runs have hardly any memory for records, removals and lines. */
+/** Two in this many runs have hardly any memory for records, removals, tasks and lines. */
 const backlogRuns = 5
-const fewLines = { linesMax: 1, linesPerQueueMin: 4 }
+const fewTasksAndLines = { tasksMax: 60, linesMax: 20 }
 /**
  * One in this many runs has workers. The seed's remainder decides, so other seeds are unaffected.
  */
@@ -176,7 +176,12 @@ export function drawPlan(seed: number): SimulationPlan {
     nodes,
     backlog:
       seed % backlogRuns < 2
-        ? { ...unlimitedBudget, cachedTasksMax: 4, removalsMax: 0, ...(!judgesTimes && fewLines) }
+        ? {
+            ...unlimitedBudget,
+            cachedTasksMax: 4,
+            removalsMax: 0,
+            ...(!judgesTimes && fewTasksAndLines),
+          }
         : undefined,
     shards: prng.pick([1, 1, 2, 3]),
     replicationFactor,

@@ -53,12 +53,16 @@ function explain(shortage: MemoryShortage, { groups }: Report) {
   }
 }
 
-function explainBacklog({ cappedQueues = [] }: MemoryShortage) {
+function explainBacklog({ cappedQueues = [], largestQueues = [] }: MemoryShortage) {
   const queues = cappedQueues.join(', ')
-  const detail =
+  const cause = largestQueues.length === 0 ? '' : `Most is taken by ${largestQueues.join(', ')}. `
+  const effect =
     queues === ''
       ? 'Each due task takes memory. Those that no longer fit will have to wait on disk.'
       : `Further tasks of ${queues} wait on disk until the backlog has shrunk.`
   const enlarge = 'restart the node with more memory and a larger heap'
-  return { detail, remedy: `Work off, cancel or postpone the oldest tasks, or ${enlarge}.` }
+  return {
+    detail: cause + effect,
+    remedy: `Work off, cancel or postpone the oldest tasks, or ${enlarge}.`,
+  }
 }

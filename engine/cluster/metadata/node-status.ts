@@ -39,6 +39,8 @@ export interface MemoryShortage extends Omit<MemoryUse, 'kind'> {
   readonly kind: MemoryUse['kind'] | 'backlog'
   /** Each `namespace/queue` of whose due tasks only a part fits into memory. */
   readonly cappedQueues?: readonly string[]
+  /** The queues that take most of a backlog's memory. Nodes before 0.11.0 leave this out. */
+  readonly largestQueues?: readonly string[]
   readonly isCritical: boolean
 }
 

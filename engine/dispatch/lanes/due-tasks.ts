@@ -48,7 +48,7 @@ const checkAheadMs = 1_000
 
 export class DueTasks implements QueueListener {
   readonly machine: OwnedMachine
-  readonly lanes: ReadyLanes = new ReadyLanes()
+  readonly lanes: ReadyLanes
   readonly leases: LeaseCounts = new LeaseCounts(() => this.#state)
   readonly schedules: DueSchedules
   /** Is told of each task that `collectDue` finds. */
@@ -61,6 +61,7 @@ export class DueTasks implements QueueListener {
 
   constructor(machine: OwnedMachine) {
     this.machine = machine
+    this.lanes = new ReadyLanes(machine.paging.timers.accounts)
     this.#state = machine.attach(this, this.leases)
     this.schedules = new DueSchedules(this.#state)
   }
@@ -342,8 +343,11 @@ export class DueTasks implements QueueListener {
     else if (timer !== wasTimer) lanes.leave(task.key)
     // The change may have removed the reason for which the task was parked.
     else if (lanes.unpark(task.key)) enqueueTask(lanes, task)
-    // The timers of the task's former queue may have been left on disk (BACKLOG-4).
-    else if (wasQueue !== queue && !lanes.has(task.key)) this.#state.timers.set(timer, queue)
+    else if (wasQueue !== queue) {
+      // The task was charged to its former queue, whose timers may be left on disk (BACKLOG-4).
+      lanes.leave(task.key)
+      this.#state.timers.set(timer, queue)
+    }
   }
 
   /** On a Raft follower, a stale timer may have enqueued the task after it ended. */

@@ -142,12 +142,11 @@ test('READY-5: keys are taken in proportion to their weights, each first in, fir
   }
 })
 
-test('BACKLOG-2: keys that find no memory share one turn, and each keeps its order', () => {
+test('BACKLOG-6: keys that find no memory share one turn, and each keeps its order', () => {
   const lanes = new ReadyLanes()
   const add = (key: string): void => lanes.add(key, 0, share('n/q', key.charAt(0)))
-  lanes.storage.keysPerQueueMax = 1
   for (const key of ['a1', 'b1', 'c1', 'a2']) add(key)
-  lanes.storage.keysPerQueueMax = Infinity
+  for (const flow of lanes.storage.keyedFlows) flow.lane.mergeKeys(flow, 2)
   add('c2')
   assert.equal(lanes.storage.keyCount, 2)
   assert.equal(Array.from({ length: 5 }, () => lanes.take(0)).join(), 'a1,b1,a2,c1,c2')

@@ -16,10 +16,12 @@ export interface Share {
   readonly key: string
   /** The number of consecutive turns that the key gets, at least 1. */
   readonly weight: number
+  /** Whether the task has an ordering key, and must therefore stay in memory. */
+  readonly isOrdered?: boolean
 }
 
 export const noShare: Share = { origin: { type: 'queue', queue: '' }, key: '', weight: 1 }
-/** Stands for all fairness keys that found no memory (BACKLOG-2). No user's key looks like it. */
+/** Stands for all fairness keys that found no memory (BACKLOG-6). No user's key looks like it. */
 const overflowKey = '\noverflow'
 
 /** The tasks of one fairness key. */
@@ -49,8 +51,8 @@ export class LaneStorage {
   readonly places: (KeyTasks | undefined)[] = []
   /** The number of `KeyTasks` in all lanes. */
   keyCount = 0
-  /** A queue that has this many keys in a lane gets no further one (BACKLOG-2). */
-  keysPerQueueMax: number = Infinity
+  /** The flows that have several keys. */
+  readonly keyedFlows: Set<Flow> = new Set()
   /** Returns the operator's override of a fairness key's weight, or 0 if there is none. */
   weightOf: (queue: string, key: string) => number = () => 0
 }
@@ -129,9 +131,7 @@ export class FairQueue {
     flow.count -= 1
     this.size -= 1
     if (place.firstId !== noId) return
-    this.#storage.keyCount -= 1
-    flow.turns.remove(place)
-    flow.keys.delete(place.name)
+    this.#removeKey(place)
     if (flow.count > 0) return
     this.#turns.remove(flow)
     this.#flows.delete(flow.name)
@@ -145,6 +145,18 @@ export class FairQueue {
     this.#link(place, this.#storage.previous.get(id), this.#storage.next.get(id))
     this.#link(place, id, place.firstId)
     this.#link(place, noId, id)
+  }
+
+  /** Lets the newest `count` keys of a flow share one turn, and all further keys too. */
+  mergeKeys(flow: Flow, count: number): void {
+    const newest = [...flow.keys.values()].slice(-count)
+    const merged = this.#addKey(flow, overflowKey, false)
+    for (const place of newest.filter((one) => one !== merged)) {
+      for (const id of this.#listIds(place, Infinity)) this.#storage.places[id] = merged
+      this.#link(merged, merged.lastId, place.firstId)
+      this.#link(merged, place.lastId, noId)
+      this.#removeKey(place)
+    }
   }
 
   /** Guesses the next `count` ids that will be taken. It ignores the weights. */
@@ -203,11 +215,18 @@ export class FairQueue {
     return flow
   }
 
-  #addKey(flow: Flow, key: string, isFirst: boolean): KeyTasks {
+  #removeKey(place: KeyTasks): void {
+    const { flow } = place
+    this.#storage.keyCount -= 1
+    flow.turns.remove(place)
+    flow.keys.delete(place.name)
+    if (flow.keys.size === 1) this.#storage.keyedFlows.delete(flow)
+  }
+
+  #addKey(flow: Flow, name: string, isFirst: boolean): KeyTasks {
     // Even if there is memory again, the key may have earlier tasks in the overflow.
     const overflow = flow.keys.get(overflowKey)
     if (overflow !== undefined) return overflow
-    const name = flow.keys.size < this.#storage.keysPerQueueMax ? key : overflowKey
     const place = {
       name,
       flow,
@@ -220,6 +239,7 @@ export class FairQueue {
     }
     this.#storage.keyCount += 1
     flow.keys.set(name, place)
+    if (flow.keys.size === 2) this.#storage.keyedFlows.add(flow)
     flow.turns.add(place, isFirst)
     return place
   }

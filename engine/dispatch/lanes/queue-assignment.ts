@@ -37,5 +37,6 @@ export function buildShare(queue: string, extra: DueExtra | undefined): Share {
     origin: { type: 'queue', queue },
     key: extra?.fairnessKey ?? '',
     weight: extra?.weight ?? 1,
+    isOrdered: extra?.turn !== undefined,
   }
 }

@@ -14,8 +14,9 @@
 import { assert, defined } from '#base/assert'
 import { noId, NumberColumn } from '#base/compact/columns'
 import { KeyTable } from '#base/compact/key-table'
-import type { RecordLoader, RecordType } from '#machine'
+import { type RecordLoader, type RecordType, TaskAccounts } from '#machine'
 import { FairQueue, type KeyTasks, LaneStorage, noShare, type Share } from './fair-queue.ts'
+import { LaneMemory } from './lane-memory.ts'
 import { type Origin, queueOfOrigin } from './origin.ts'
 import { isWaitList, queueOfWaitList, type WaitListType, waitListTypeOf } from './wait-list.ts'
 
@@ -51,6 +52,11 @@ export class ReadyLanes {
   #strayKey: string | undefined
   /** Called with the id of each key that leaves a wait list. */
   onUnpark: (id: number) => void = () => {}
+  readonly memory: LaneMemory
+
+  constructor(accounts: TaskAccounts = new TaskAccounts()) {
+    this.memory = new LaneMemory(accounts)
+  }
 
   has(key: string): boolean {
     return this.ids.find(key) !== noId || this.#taken.has(key)
@@ -58,9 +64,16 @@ export class ReadyLanes {
 
   /** Adds a key to a ready lane, unless it is already ready, taken or parked. */
   add(key: string, lane: number, share: Share = noShare, isFirst = false): void {
-    if (this.has(key)) return
-    this.#lanes.queue(lane).add(this.ids.add(key), share, isFirst)
+    if (this.has(key)) return this.reconcile(key, share)
+    const id = this.ids.add(key)
+    this.memory.charge(id, key, lane, share)
+    this.#lanes.queue(lane).add(id, share, isFirst)
     this.size += 1
+  }
+
+  /** Must be called when a further timer is found for a key that is queued. */
+  reconcile(key: string, share: Share): void {
+    this.memory.reconcile(this.ids.find(key), key, share)
   }
 
   /** The non-empty lanes, most urgent first, of a wait list or of the ready keys. */
@@ -109,6 +122,7 @@ export class ReadyLanes {
 
   /** Clears a key's taken mark, and returns whether it had one. */
   clearTaken(key: string): boolean {
+    this.memory.refundMoving(key)
     return this.#taken.delete(key)
   }
 
@@ -122,7 +136,7 @@ export class ReadyLanes {
   promote(key: string, lane: number): void {
     const place = this.#placeOf(key)
     if (place?.name !== '' || place.flow.lane.waitList !== '' || findReleaser(place) !== '') return
-    this.leave(key)
+    this.#remove(this.ids.find(key))
     this.add(key, lane, promotedShare)
   }
 
@@ -164,6 +178,7 @@ export class ReadyLanes {
     // Jobs take their turns in their lines.
     const parkedAs = atWork ? { ...noShare, origin } : share
     const id = this.ids.add(key)
+    this.memory.charge(id, key, home, share)
     // A key that returns to the same wait list has waited longest, so it goes first.
     waitList.queue(lane).add(id, parkedAs, isFirst || from === name)
     this.#homes.set(id, home)
@@ -171,7 +186,7 @@ export class ReadyLanes {
 
   /** Puts a key that is not queued yet directly on a wait list. */
   addParked(key: string, name: string, position: QueuePosition): void {
-    if (this.has(key)) return
+    if (this.has(key)) return this.reconcile(key, position.share)
     this.#taken.set(key, '')
     this.park(key, name, position)
   }
@@ -268,12 +283,14 @@ export class ReadyLanes {
   /** Dequeues a key that will be added again, perhaps to another lane. A taken key stays taken. */
   leave(key: string): void {
     const id = this.ids.find(key)
-    if (id !== noId) this.#remove(id)
+    if (id === noId) return
+    this.memory.refund(id)
+    this.#remove(id)
   }
 
   /** Removes a key entirely. */
   forget(key: string): void {
-    this.#taken.delete(key)
+    if (this.#taken.delete(key)) this.memory.refundMoving(key)
     this.leave(key)
   }
 
@@ -309,6 +326,7 @@ export class ReadyLanes {
     for (const key of this.#taken.keys()) {
       assert(this.ids.find(key) === noId, 'READY-1: a taken key is in no lane', () => key)
     }
+    assert(this.memory.movingCount === this.#taken.size, 'BACKLOG-5: a key that leaves is refunded')
     let count = this.size
     for (const [name, waitList] of this.#waitLists) {
       waitList.checkInvariants()
@@ -331,6 +349,7 @@ export class ReadyLanes {
     const place = defined(this.storage.places[id], 'READY-2: a key with an id is in a lane')
     const { lane } = place.flow
     lane.remove(id)
+    this.memory.beginMove(id, this.ids.keyOf(id))
     this.ids.delete(id)
     if (lane.waitList === '') this.size -= 1
     else {

@@ -12,6 +12,9 @@ import {
   buildDueExtra,
   contentBytes,
   isTooLateToStart,
+  laneOf,
+  type MemoryAccount,
+  MemoryAccounts,
   namespaceOf,
   qualifyQueue,
   type TaskRecord,
@@ -33,6 +36,10 @@ export interface WaitingTasksOptions {
   readonly agingMsOf: (namespace: string, queue: string) => number
   /** Returns the weight that an operator gave to a key of `namespace/queue`, or 0. */
   readonly weightOf: (queue: string, key: string) => number
+}
+
+interface LineOptions extends WaitingTasksOptions {
+  readonly accounts: MemoryAccounts
 }
 
 /** The fields of all tasks in a shard's lines. */
@@ -96,6 +103,7 @@ export class TaskLine implements Line {
   readonly key: string
   readonly concurrencyKey: string | undefined
   readonly tasks: SortedTasks
+  readonly account: MemoryAccount
   /** The number of its tasks, including those that are reserved for a worker. */
   memberCount = 0
   /** How many tasks the line's limits let it offer to workers. */
@@ -106,9 +114,9 @@ export class TaskLine implements Line {
   countInSet = 0
   servedMs = 0
   heapIndex = -1
-  readonly #options: WaitingTasksOptions
+  readonly #options: LineOptions
 
-  constructor(name: string, task: TaskRecord, columns: TaskColumns, options: WaitingTasksOptions) {
+  constructor(name: string, task: TaskRecord, columns: TaskColumns, options: LineOptions) {
     const { queue, priority, extra } = task.definition
     this.name = name
     this.tasks = new SortedTasks(columns)
@@ -120,6 +128,12 @@ export class TaskLine implements Line {
     this.priority = priority
     this.key = buildDueExtra(task)?.fairnessKey ?? ''
     this.concurrencyKey = extra?.concurrencyKey
+    this.account = options.accounts.choose(
+      this.queue,
+      laneOf(task.definition),
+      this.key,
+      this.handler,
+    )
     this.#options = options
   }
 
@@ -139,9 +153,11 @@ export class TaskLine implements Line {
 /** `offeredChange` is the number of tasks that the line offers to workers, less that before. */
 type LineListener = (line: TaskLine, offeredChange: number) => void
 
-/** Names the lines that share a limit when memory is short. */
-export function formatLineScope(of: Pick<TaskLine, 'queue' | 'handler' | 'priority'>): string {
-  return `${of.queue}/${of.handler ?? '\n'}/${of.priority}`
+function nameLine(task: TaskRecord): string {
+  const { queue, priority, extra } = task.definition
+  const target = extra?.handler ?? [hostOfTask(task)]
+  const keys = [buildDueExtra(task)?.fairnessKey, extra?.concurrencyKey]
+  return JSON.stringify([namespaceOf(task.key), queue, target, priority, ...keys])
 }
 
 const withdrawnKeptMax = 64
@@ -149,12 +165,12 @@ const withdrawnKeptMax = 64
 export class WaitingTasks {
   /** How often a line was updated or listed. Tests detect polling by this count. */
   visitCount = 0
-  /** A scope that has this many lines gets no further one (BACKLOG-2). */
-  linesPerScopeMax: number = Infinity
-  readonly #options: WaitingTasksOptions
+  readonly accounts: MemoryAccounts = new MemoryAccounts()
+  /** The lines that all leaders of the node may still open. The node renews it at each tick. */
+  nodeRoom: { count: number } = { count: Infinity }
+  readonly #options: LineOptions
   #columns = new TaskColumns()
   readonly #reserved = new Map<number, WaitingTask>()
-  readonly #lineCounts = new Map<string, number>()
   readonly #lines = new Map<string, TaskLine>()
   /** The lines that workers can take from, by `namespace/queue` and handler. */
   readonly #lineSets = new Map<string, Map<string, LineSet<TaskLine>>>()
@@ -164,7 +180,7 @@ export class WaitingTasks {
   #due: DueTasks | undefined
 
   constructor(options: WaitingTasksOptions) {
-    this.#options = options
+    this.#options = { ...options, accounts: this.accounts }
   }
 
   listen(listener: LineListener): void {
@@ -181,9 +197,34 @@ export class WaitingTasks {
     due.lanes.onUnpark = (id) => this.remove(id)
   }
 
-  /** Counts the lines of one scope, or of all. */
-  countLines(scope?: string): number {
-    return scope === undefined ? this.#lines.size : (this.#lineCounts.get(scope) ?? 0)
+  countLines(): number {
+    return this.#lines.size
+  }
+
+  hasLineFor(task: TaskRecord): boolean {
+    return this.#lines.has(nameLine(task))
+  }
+
+  /** Returns the account that a new line for this task would be charged to. */
+  findAccount(task: TaskRecord): MemoryAccount {
+    const { definition } = task
+    const queue = qualifyQueue(task.key, definition.queue)
+    const key = buildDueExtra(task)?.fairnessKey ?? ''
+    return this.accounts.find(queue, laneOf(definition), key, definition.extra?.handler)
+  }
+
+  /** Moves a line's tasks to the front of a wait list, in their order. None may be reserved. */
+  dissolve(line: TaskLine, waitList: string): void {
+    const keys: string[] = []
+    for (let task = line.tasks.first(); task !== undefined; task = line.tasks.first()) {
+      keys.push(task.key)
+      this.remove(task.id)
+    }
+    const { lanes } = this.#options.due()
+    const origin = { type: 'queue', queue: line.queue } as const
+    const share = { origin, key: line.key, weight: line.ownWeight }
+    const position = { lane: line.priority, share, home: line.account.lane, isFirst: true }
+    for (const key of keys.reverse()) if (lanes.takeKey(key)) lanes.park(key, waitList, position)
   }
 
   find(key: string): WaitingTask | undefined {
@@ -218,16 +259,12 @@ export class WaitingTasks {
 
   /** Moves a task that the leader has taken to a wait list, and to its place in its line. */
   park(task: TaskRecord, waitList: string): void {
-    const { key, number, nextAttemptAtMs: dueMs, definition } = task
-    const { queue, priority, extra } = definition
-    const { fairnessKey, weight = 1 } = buildDueExtra(task) ?? {}
-    const target = extra?.handler ?? [hostOfTask(task)]
-    const parts = [namespaceOf(key), queue, target, priority, fairnessKey, extra?.concurrencyKey]
-    const name = JSON.stringify(parts)
+    const { key, number, nextAttemptAtMs: dueMs } = task
+    const name = nameLine(task)
     this.followMachine()
     const line = this.#lines.get(name) ?? this.#addLine(name, task)
     line.memberCount += 1
-    line.ownWeight = weight
+    line.ownWeight = buildDueExtra(task)?.weight ?? 1
     const due = this.#options.due()
     due.park(key, waitList)
     const id = due.lanes.ids.find(key)
@@ -284,7 +321,8 @@ export class WaitingTasks {
 
   /** Forgets all lines, without relying on their contents. */
   reset(): void {
-    for (const map of [this.#reserved, this.#lineCounts, this.#lines, this.#lineSets]) map.clear()
+    for (const map of [this.#reserved, this.#lines, this.#lineSets]) map.clear()
+    for (const account of this.accounts.list()) account.count = 0
     this.#columns = new TaskColumns()
     this.#due = undefined
   }
@@ -322,23 +360,23 @@ export class WaitingTasks {
       reservedCount += memberCount - tasks.size
       auditLine(line)
     }
+    const chargedCount = this.accounts.list().reduce((sum, { count }) => sum + count, 0)
+    assert(chargedCount === this.#lines.size, 'BACKLOG-5: each line is charged to one account')
     assert(reservedCount === this.#reserved.size, 'DISPATCH-1: a job is in its line or reserved')
   }
 
   #addLine(name: string, task: TaskRecord): TaskLine {
     const line = new TaskLine(name, task, this.#columns, this.#options)
     this.#lines.set(name, line)
-    const scope = formatLineScope(line)
-    this.#lineCounts.set(scope, this.countLines(scope) + 1)
+    line.account.count += 1
+    this.nodeRoom.count -= 1
     return line
   }
 
   #dropLine(line: TaskLine): void {
-    const scope = formatLineScope(line)
-    const count = this.countLines(scope) - 1
     this.#lines.delete(line.name)
-    if (count > 0) this.#lineCounts.set(scope, count)
-    else this.#lineCounts.delete(scope)
+    line.account.count -= 1
+    this.nodeRoom.count += 1
   }
 
   /** Brings the line's set up to date, and tells the listeners that the line has changed. */

@@ -15,6 +15,7 @@ import type { BucketStore } from '../coordinator/bucket-store.ts'
 import { Coordinator, type CoordinatorOptions, refusal } from '../coordinator/coordinator.ts'
 import { hasOnlyKeyLimit, type LimitView } from '../limits/limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from '../limits/permit-calls.ts'
+import { Overflow } from '../memory/overflow.ts'
 import { Permits } from './permits.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
 
@@ -74,6 +75,7 @@ interface Leadership {
 
 export class ShardLimits {
   readonly waiting: WaitingTasks
+  readonly overflow: Overflow
   readonly view: LimitView
   readonly #options: ShardLimitsOptions
   #leadership: Leadership | undefined
@@ -84,6 +86,7 @@ export class ShardLimits {
     this.#options = options
     this.view = view
     this.waiting = new WaitingTasks({ due, agingMsOf, weightOf: view.weightOf.bind(view) })
+    this.overflow = new Overflow(due, this.waiting, options.requestPass)
     this.waiting.listen((line) => this.permits?.noteChange(line))
   }
 

@@ -2,6 +2,8 @@
 
 import type { Order } from '../ordering/ordering-keys.ts'
 import type { DueRow } from '../records/rows.ts'
+import type { MemoryAccount } from './memory-accounts.ts'
+import type { TaskAccounts } from '../timers/task-accounts.ts'
 import type { UnreadRemovals } from '../timers/unread-removals.ts'
 
 /** The kinds of timers that remove their records. */
@@ -16,7 +18,8 @@ export interface Paging {
   readonly timers: {
     readonly isLoadingBacklog: boolean
     readonly boundMs: number
-    readonly unlistedQueues: Set<string>
+    readonly accounts: TaskAccounts
+    evict(counts: Map<MemoryAccount, number>): void
     beginBacklog(queues: readonly string[]): void
     loadOld(row: DueRow, queueId?: string): void
     endBacklog(): void

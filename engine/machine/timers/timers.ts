@@ -10,7 +10,8 @@
 import { assert, defined } from '#base/assert'
 import type { DueRow } from '../machine.ts'
 import { qualifyQueue } from '../qualified-name.ts'
-import { isInParts } from './queue-parts.ts'
+import type { MemoryAccount } from '../store/memory-accounts.ts'
+import { TaskAccounts } from './task-accounts.ts'
 import { TimingWheel } from './timing-wheel.ts'
 import { UnreadRemovals } from './unread-removals.ts'
 
@@ -28,10 +29,10 @@ export class Timers {
   /**
    * This is set while an old backlog is loading (WHEEL-9). All timers of its queues are kept in a
    * wheel of their own until then, so that no task passes an older or more urgent one on disk.
+   * The same holds for the timers of reloading accounts (BACKLOG-4).
    */
   #withheld: { queues: ReadonlySet<string>; wheel: TimingWheel } | undefined
-  /** The further timers of these queues, or parts of queues, stay on disk (BACKLOG-4). */
-  readonly unlistedQueues: Set<string> = new Set()
+  readonly accounts: TaskAccounts = new TaskAccounts()
   #loadedUntilMs = 0
   #boundMs = 0
   readonly #sweepFrom: number
@@ -70,13 +71,19 @@ export class Timers {
   mayBeOnDisk(row: DueRow): boolean {
     if (row.kind === 'RETENTION') return row.dueMs >= this.unreadRemovals.fromMs
     if (row.kind === 'RESERVATION') return row.dueMs >= this.unreadReservations.fromMs
-    const isIncomplete = this.isLoadingBacklog || this.unlistedQueues.size > 0
+    const isIncomplete = this.isLoadingBacklog || this.accounts.incomplete.size > 0
     return isIncomplete && this.#wheelOf(row) === this.fire
   }
 
   /** The wheels that hold the timers of waiting tasks. */
   get fireWheels(): TimingWheel[] {
     return this.#withheld ? [this.fire, this.#withheld.wheel] : [this.fire]
+  }
+
+  /** Caps these accounts, and drops as many of their timers as it can deduct from the counts. */
+  evict(counts: Map<MemoryAccount, number>): void {
+    for (const account of counts.keys()) this.accounts.cap(account)
+    for (const wheel of this.fireWheels.toReversed()) wheel.evict(counts)
   }
 
   get isLoadingBacklog(): boolean {
@@ -98,7 +105,8 @@ export class Timers {
   endBacklog(): void {
     const { wheel } = defined(this.#withheld, 'a backlog is loading')
     this.#withheld = undefined
-    this.fire.copyTo(wheel)
+    this.accounts.endReload()
+    this.fire.moveTo(wheel)
     this.#sweepAt.delete(this.fire)
     this.#sweepAt.set(wheel, Math.max(2 * wheel.size, this.#sweepFrom))
     this.fire = wheel
@@ -154,13 +162,17 @@ export class Timers {
   }
 
   #insert(row: DueRow, queueId: string | undefined): void {
-    const hasQueue = row.kind === 'FIRE' && queueId !== undefined
-    const queue = hasQueue ? qualifyQueue(row.key, queueId) : ''
-    // A task with an ordering key is in memory in any case (ORDER-8).
-    if (isInParts(this.unlistedQueues, queue, row) && row.extra?.turn === undefined) return
+    if (row.kind !== 'FIRE' || queueId === undefined) return this.#wheelOf(row).insert(row)
+    const queue = qualifyQueue(row.key, queueId)
+    const account =
+      row.extra?.turn === undefined
+        ? this.accounts.admit(queue, row.priority, row.extra?.fairnessKey ?? '')
+        : this.accounts.exempt.find(queue, row.priority, undefined)
+    if (account === undefined) return
     const withheld = this.#withheld
-    if (withheld && isInParts(withheld.queues, queue, row)) withheld.wheel.insert(row, queue)
-    else this.#wheelOf(row).insert(row, queue)
+    if (withheld && (withheld.queues.has(queue) || account.state === 'reloading'))
+      withheld.wheel.insert(row, account)
+    else this.fire.insert(row, account)
   }
 
   #wheelOf(row: DueRow): TimingWheel {

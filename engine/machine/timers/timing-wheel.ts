@@ -17,6 +17,7 @@
 import { assert } from '#base/assert'
 import { type MeasuredTexts, plainText, TextColumn, type TextCodec } from '#base/compact/columns'
 import { type DueExtra, type DueRow, type TimerKind, timerKinds } from '../machine.ts'
+import type { MemoryAccount } from '../store/memory-accounts.ts'
 import { TimerHeap } from './timer-heap.ts'
 
 /** A JavaScript array cannot list many more timers than these 67 million. */
@@ -64,8 +65,11 @@ export class TimingWheel {
   #links = new Int32Array(this.#times.buffer)
   readonly #key: TextColumn<string>
   readonly #extra = new TextColumn(extraAsText)
-  /** The `namespace/queue` of each timer's task, or ''. It is undefined if the timer is free. */
-  readonly #queue: (string | undefined)[] = []
+  /**
+   * The account that each timer is charged to, or else its `namespace/queue` or ''. It is undefined
+   * if the timer is free.
+   */
+  readonly #owner: (MemoryAccount | string | undefined)[] = []
   /** The due timers that `popByQueue` has sorted, as one list for each queue and lane. */
   readonly #dueByQueue = new Map<string, DueList>()
   #sortedCount = 0
@@ -110,7 +114,7 @@ export class TimingWheel {
     return this.#run.length - this.#runHead + this.#late.all().length + this.#sortedCount
   }
 
-  insert(row: DueRow, queue = ''): void {
+  insert(row: DueRow, owner: MemoryAccount | string = ''): void {
     const { dueMs } = row
     assert(Number.isSafeInteger(dueMs) && dueMs >= 0, 'a due time is a timestamp', () => row)
     const timer = this.#allocate()
@@ -118,7 +122,8 @@ export class TimingWheel {
     this.#times[timer * 3 + 1] = row.number
     this.#links[timer * 6 + 5] = (row.priority << 3) | timerKinds.indexOf(row.kind)
     this.#key.set(timer, row.key)
-    this.#queue[timer] = queue
+    this.#owner[timer] = owner
+    if (typeof owner === 'object') owner.count += 1
     if (row.extra !== undefined) this.#extra.set(timer, row.extra)
     this.#place(timer)
   }
@@ -178,6 +183,23 @@ export class TimingWheel {
 
   /** Drops every timer for which `isStale` returns true. This visits all timers. */
   sweep(isStale: (row: DueRow) => boolean): void {
+    this.#dropWhere((timer) => isStale(this.#buildRow(timer)))
+  }
+
+  /** Drops up to the given number of each account's timers, the latest first, and deducts them. */
+  evict(counts: Map<MemoryAccount, number>): void {
+    const byOwner = Map.groupBy(this.#listAllTimers(), (timer) => this.#owner[timer])
+    const evicted = new Set<number>()
+    for (const [account, count] of counts) {
+      const timers = byOwner.get(account) ?? []
+      const latest = timers.sort((a, b) => (this.#isBefore(a, b) ? 1 : -1)).slice(0, count)
+      for (const timer of latest) evicted.add(timer)
+      counts.set(account, count - latest.length)
+    }
+    if (evicted.size > 0) this.#dropWhere((timer) => evicted.has(timer))
+  }
+
+  #dropWhere(isDropped: (timer: number) => boolean): void {
     const all = this.#listAllTimers()
     for (let slot = 0; slot < slotCount; slot += 1) this.#detach(slot)
     this.#run = []
@@ -186,7 +208,7 @@ export class TimingWheel {
     this.#dueByQueue.clear()
     this.#sortedCount = 0
     for (const timer of all) {
-      if (isStale(this.#buildRow(timer))) this.#release(timer)
+      if (isDropped(timer)) this.#release(timer)
       else this.#place(timer)
     }
   }
@@ -198,15 +220,16 @@ export class TimingWheel {
   *between(fromMs: number, untilMs: number): Generator<DueRow, void> {
     for (let timer = 0; timer < this.#used && this.#count > 0; timer += 1) {
       const dueMs = this.#dueOf(timer)
-      if (dueMs >= fromMs && dueMs < untilMs && this.#queue[timer] !== undefined)
+      if (dueMs >= fromMs && dueMs < untilMs && this.#owner[timer] !== undefined)
         yield this.#buildRow(timer)
     }
   }
 
-  /** Inserts all timers into another wheel. */
-  copyTo(other: TimingWheel): void {
+  /** Moves all timers to another wheel. */
+  moveTo(other: TimingWheel): void {
     for (const timer of this.#listAllTimers())
-      other.insert(this.#buildRow(timer), this.#queue[timer])
+      other.insert(this.#buildRow(timer), this.#owner[timer])
+    this.#dropWhere(() => true)
   }
 
   /** Returns all timers in no particular order, for invariant checks. */
@@ -329,7 +352,8 @@ export class TimingWheel {
     for (let count = 0; count < limit; count += 1) {
       const timer = this.#takeNext(clockMs)
       if (timer === none) return
-      const queue = this.#queue[timer] as string
+      const owner = this.#owner[timer] ?? ''
+      const queue = typeof owner === 'object' ? owner.queue : owner
       const lane = (this.#links[timer * 6 + 5] as number) >> 3
       if (list?.queue !== queue || list.lane !== lane) list = this.#findOrCreateList(queue, lane)
       this.#sortedCount += 1
@@ -448,7 +472,9 @@ export class TimingWheel {
   #release(timer: number): void {
     this.#key.delete(timer)
     this.#extra.delete(timer)
-    this.#queue[timer] = undefined
+    const owner = this.#owner[timer]
+    if (typeof owner === 'object') owner.count -= 1
+    this.#owner[timer] = undefined
     this.#setNext(timer, this.#free)
     this.#free = timer
     this.#count -= 1

@@ -1,7 +1,11 @@
-// Compares the waiting tasks and lines of all replicas on a node with its budget, and applies the
-// limits that shard/backlog-budget.ts describes.
+// Applies the rule of dispatch/memory/memory-rule.ts to the waiting tasks, lines and fairness keys
+// of all replicas on a node, and reports who causes a shortage.
+//   BACKLOG-3. A node that nears `tasksMax` warns, and asks the producers of its largest queues to
+//       slow down. It refuses nothing.
 
 import type { MemoryShortage } from '#engine/cluster/metadata/node-status'
+import { createKeyPool, createTaskPool } from '#engine/dispatch/memory/lane-pools'
+import { applyMemoryRule, reserveShare } from '#engine/dispatch/memory/memory-rule'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import {
@@ -11,210 +15,191 @@ import {
   usualKeyBytes,
 } from '#engine/shard/backlog-budget'
 import type { ShardReplica } from '#engine/shard/replica'
-import {
-  isWaiting,
-  nameQueueParts,
-  qualifyQueue,
-  queueOfPart,
-  type QueueParts,
-  timerOfTask,
-} from '#machine'
+import { isWaiting, type MemoryAccount } from '#machine'
 import type { NodeContext } from './node-context.ts'
 
 const warnEveryMs = 600_000
-/** From this share of `tasksMax` on, the node warns and slows producers. Below it, caps end. */
-const shortShare = 0.7
+/** From this part of `tasksMax` on, the node warns and slows producers. */
+const warningUsage = 0.7
 /**
- * A queue is capped once it takes this many times the memory that is still free. A single large
- * queue thus stops at nine tenths, and leaves the rest to the others.
+ * The rule takes about a microsecond for each account. With many thousands, it therefore skips
+ * ticks, unless the usage has grown by a tenth of the reserve.
  */
-const usedPerFreeMax = 9
-/** A cap also ends once its queue takes less than this share of what would cap it. */
-const relistShare = 1 / 4
-/** Smaller queues may exceed each limit by this share, since a large one can use up all of it. */
-const reserveShare = 0.1
-/** The parts of a capped queue that have less than this share of it are spared. */
-const largeShare = 1 / 32
-/** A sample reads this many records. It is renewed after a while, or once the usage has changed. */
-const sampling = { size: 256, everyMs: 60_000, usageStep: 0.005 } as const
+const pacing = { restMsPerAccount: 0.02, usageStep: reserveShare / 10 } as const
+/** A node that is short of memory reads this many records, to find tasks that no longer wait. */
+const staleSearch = { size: 256, everyMs: 60_000 } as const
+const namedQueuesMax = 20
 
-interface SampledTask {
-  readonly parts: QueueParts
-  readonly isOrdered: boolean
-}
+type Shard = Pick<LocalShard, 'replica' | 'waiting' | 'overflow'>
 
 interface BacklogWatchOptions extends Pick<NodeContext, 'clock' | 'warn'> {
-  readonly shards: ReadonlyMap<unknown, Pick<LocalShard, 'replica' | 'waiting'>>
+  readonly shards: ReadonlyMap<unknown, Shard>
   readonly budget: () => BacklogBudget
 }
 
 export class BacklogWatch implements BackgroundJob {
   readonly name = 'check backlogs'
-  /** The shares of the two limits that are in use. */
+  /** The parts of the two limits that are in use. */
   usage: { tasks: number; lines: number } = { tasks: 0, lines: 0 }
   /** Each `namespace/queue` whose producers this node asks to slow down (BACKLOG-3). */
   fullQueues: readonly string[] = []
-  readonly #cappedParts = new Set<string>()
   readonly #options: BacklogWatchOptions
-  /** The capped parts that fit again. */
-  #fittingParts: readonly string[] = []
-  /** From this usage on, the caps of parts have failed to stop the growth. */
-  #wholeCapUsage = Infinity
-  #sampleCount = 0
-  #warnAtMs = -Infinity
-  #sampled = { atMs: 0, usage: 0 }
+  #accounts: Record<'tasks' | 'lines' | 'keys', MemoryAccount[]> = {
+    tasks: [],
+    lines: [],
+    keys: [],
+  }
+  /** The rule is applied again once one of these is reached. */
+  #next = { atMs: 0, tasks: 0, lines: 0 }
+  #searchAtMs = 0
+  #searchCount = 0
+  #warned = { atMs: -Infinity, isCritical: false }
 
   constructor(options: BacklogWatchOptions) {
     this.#options = options
   }
 
-  /** Each `namespace/queue` whose due tasks are not all listed on this node (BACKLOG-4). */
+  /** Each `namespace/queue` with tasks that wait because it has used up a share. */
   get cappedQueues(): Set<string> {
-    return new Set(Array.from(this.#cappedParts, queueOfPart))
+    const { tasks, lines } = this.#accounts
+    return new Set([...tasks, ...lines].filter(isRestricted).map(({ queue }) => queue))
   }
 
   run(): void {
-    const { budget, clock, warn } = this.#options
-    const limits = budget()
-    this.usage = { tasks: this.#limitTasks(limits), lines: this.#limitLines(limits) }
-    const isShort = this.usage.tasks >= shortShare || this.usage.lines >= 1
-    if (!isShort || clock.monotonicMs() < this.#warnAtMs) return
-    this.#warnAtMs = clock.monotonicMs() + warnEveryMs
-    const fields = { usage: this.usage, cappedQueues: [...this.cappedQueues] }
-    warn('the backlog is short of memory: reduce it, or add memory and enlarge the heap', fields)
+    const shards = [...this.#options.shards.values()]
+    const budget = this.#options.budget()
+    const nowMs = this.#options.clock.monotonicMs()
+    // A former leader must drop its lines when a snapshot has replaced their tasks.
+    for (const { waiting } of shards) waiting?.followMachine()
+    let use = this.#measure(shards, budget)
+    if (this.usage.tasks >= warningUsage && nowMs >= this.#searchAtMs) {
+      this.#searchAtMs = nowMs + staleSearch.everyMs
+      this.#searchCount += 1
+      const stride = Math.ceil(use.taskCount / staleSearch.size)
+      for (const { replica } of shards) this.#dropStaleTasks(replica, stride)
+    }
+    const next = this.#next
+    if (nowMs >= next.atMs || this.usage.tasks >= next.tasks || this.usage.lines >= next.lines) {
+      this.#applyRule(shards, budget, use)
+      use = this.#measure(shards, budget)
+      const { tasks, lines, keys } = this.#accounts
+      this.#next = {
+        atMs: nowMs + (tasks.length + lines.length + keys.length) * pacing.restMsPerAccount,
+        tasks: this.usage.tasks + pacing.usageStep,
+        lines: this.usage.lines + pacing.usageStep,
+      }
+      this.#warnIfShort(nowMs)
+    }
+    // Leaders could open more lines in one tick than a small heap holds, so they share a counter.
+    const nodeRoom = {
+      count: Math.ceil(budget.linesMax + budget.linesMax * reserveShare) - use.lineCount,
+    }
+    for (const { waiting, overflow } of shards) {
+      if (waiting) waiting.nodeRoom = nodeRoom
+      overflow?.wakeIfReleasable()
+    }
   }
 
   listShortages(): MemoryShortage[] {
-    const cappedQueues = [...this.cappedQueues]
-    const isCritical = cappedQueues.length > 0 || this.usage.tasks >= 1
-    if (this.usage.tasks < shortShare && !isCritical) return []
-    const limitBytes = this.#options.budget().tasksMax * bytesOf.task
-    const usedBytes = Math.round(this.usage.tasks * limitBytes)
-    return [
-      { kind: 'backlog', usedBytes, ownBytes: usedBytes, limitBytes, isCritical, cappedQueues },
-    ]
+    const { usage } = this
+    const cappedQueues = [...this.cappedQueues].slice(0, namedQueuesMax)
+    if (usage.tasks < warningUsage && usage.lines < 1 && cappedQueues.length === 0) return []
+    const { tasksMax, linesMax } = this.#options.budget()
+    const { lines, keys } = this.#accounts
+    const isCritical = this.#isCritical()
+    const [share, limitBytes, largest] =
+      isCritical || usage.tasks >= usage.lines
+        ? [usage.tasks, tasksMax * bytesOf.task, this.fullQueues]
+        : [usage.lines, Math.round(linesMax * bytesOf.line), findLargestQueues([...lines, ...keys])]
+    const usedBytes = Math.round(share * limitBytes)
+    const largestQueues = largest.slice(0, namedQueuesMax)
+    const use = { usedBytes, ownBytes: usedBytes, limitBytes }
+    return [{ kind: 'backlog', ...use, isCritical, cappedQueues, largestQueues }]
   }
 
-  /** Applies BACKLOG-2, and returns the share of its limit that is in use. */
-  #limitLines({ linesMax, linesPerQueueMin }: BacklogBudget): number {
-    const { shards } = this.#options
-    let [lineCount, keyCount] = [0, 0]
-    for (const { replica, waiting } of shards.values()) {
-      // A former leader must drop its lines when a snapshot has replaced their tasks.
-      waiting?.followMachine()
-      lineCount += waiting?.countLines() ?? 0
-      keyCount += replica.due.lanes.storage.keyCount
-    }
-    // Keys have their own limit, since they keep the turns of the tasks that get no line.
-    const [lines, keys] = [lineCount / linesMax, keyCount / keysPerLine / linesMax]
-    const limitAt = (share: number): number => {
-      if (share < 1) return Infinity
-      const reserve = share < 1 + reserveShare ? linesMax * reserveShare : 0
-      return Math.max(linesPerQueueMin, Math.floor(reserve / shards.size))
-    }
-    for (const { replica, waiting } of shards.values()) {
-      replica.due.lanes.storage.keysPerQueueMax = limitAt(keys)
-      if (waiting) waiting.linesPerScopeMax = limitAt(lines)
-    }
-    return Math.max(lines, keys)
+  /** A newsletter can use up the lines in normal operation, so only a lack of tasks is critical. */
+  #isCritical(): boolean {
+    return this.usage.tasks >= 1 || this.#accounts.tasks.some(isRestricted)
   }
 
-  /** Applies BACKLOG-3 and BACKLOG-4, and returns the share of their limit that is in use. */
-  #limitTasks({ tasksMax }: BacklogBudget): number {
-    const replicas = Array.from(this.#options.shards.values(), ({ replica }) => replica)
-    let [count, keyBytes] = [0, 0]
-    for (const { due } of replicas) {
-      count += due.countListed()
+  /** Updates `usage`. A task's weight exceeds 1 if the keys are longer than usual. */
+  #measure(shards: readonly Shard[], { tasksMax, linesMax }: BacklogBudget) {
+    let [taskCount, keyBytes, lineCount, keyCount] = [0, 0, 0, 0]
+    for (const { replica, waiting } of shards) {
+      const { due } = replica
+      taskCount += due.countListed()
       for (const keys of due.listKeyColumns()) keyBytes += keys.countBytes()
+      lineCount += waiting?.countLines() ?? 0
+      keyCount += due.lanes.storage.keyCount
     }
-    const usage = (count + Math.max(0, keyBytes - count * usualKeyBytes) / bytesOf.task) / tasksMax
-    const atMs = this.#options.clock.monotonicMs()
-    const hasChanged = Math.abs(usage - this.#sampled.usage) >= sampling.usageStep
-    if (usage < shortShare) {
-      this.fullQueues = []
-      this.#fittingParts = [...this.#cappedParts]
-      this.#sampled = { atMs, usage: 0 }
-    } else if (hasChanged || atMs >= this.#sampled.atMs + sampling.everyMs) {
-      this.#sampled = { atMs, usage }
-      this.#restrainLargest(replicas, count, usage)
+    const taskWeight = 1 + Math.max(0, keyBytes / (taskCount || 1) - usualKeyBytes) / bytesOf.task
+    this.usage = {
+      tasks: (taskCount * taskWeight) / tasksMax,
+      lines: Math.max(lineCount, keyCount / keysPerLine) / linesMax,
     }
-    if (this.#cappedParts.size > 0) this.#relist(replicas)
-    return usage
+    return { taskCount, taskWeight, lineCount, keyCount }
   }
 
-  /** The stored counts cannot find the largest queues, because they include distant tasks. */
-  #restrainLargest(replicas: readonly ShardReplica[], count: number, usage: number): void {
-    const stride = Math.ceil(count / sampling.size)
-    this.#sampleCount += 1
-    const sample = replicas.flatMap((replica) => this.#sampleListedTasks(replica, stride))
-    const byQueue = Map.groupBy(sample, ({ parts: [queue] }) => queue)
-    this.fullQueues = [...byQueue]
-      .filter(([, tasks]) => 2 * tasks.length * byQueue.size >= sample.length)
-      .map(([queue]) => queue)
-    const usageMax = Math.max(usedPerFreeMax * (1 - usage), reserveShare / byQueue.size)
-    const sampledMax = (usageMax / usage) * (count / stride)
-    // A cap would save nothing on tasks with ordering keys, which are always listed.
-    const unordered = sample.filter(({ isOrdered }) => !isOrdered)
-    const byPart = this.#groupByPart(unordered, usage)
-    const countQueue = (part: string): number =>
-      byQueue.get(queueOfPart(part))?.filter(({ isOrdered }) => !isOrdered).length ?? 0
-    // Adding one keeps a cap from ending only because the sample has missed its queue. A part that
-    // has been worked off must not wait for the other parts, which may be stuck.
-    this.#fittingParts = [...this.#cappedParts].filter(
-      (part) =>
-        countQueue(part) + 1 < relistShare * sampledMax ||
-        (!byPart.has(part) && countQueue(part) * largeShare >= 1),
+  #applyRule(
+    shards: readonly Shard[],
+    { tasksMax, linesMax }: BacklogBudget,
+    { taskWeight, keyCount }: { taskWeight: number; keyCount: number },
+  ): void {
+    const dues = shards.map(({ replica }) => replica.due)
+    const keysMax = linesMax * keysPerLine
+    const taskPools = dues.map(createTaskPool)
+    const linePools = shards.flatMap(({ overflow }) => overflow ?? [])
+    const keyPools = keyCount > keysMax ? dues.map(({ lanes }) => createKeyPool(lanes.storage)) : []
+    const tasks = applyMemoryRule(taskPools, (tasksMax * (1 - reserveShare)) / taskWeight)
+    const lines = applyMemoryRule(linePools, linesMax)
+    this.#accounts = { tasks, lines, keys: applyMemoryRule(keyPools, keysMax) }
+    for (const { replica } of shards) replica.reloadCapped()
+    const exempt = dues.flatMap(({ machine }) => machine.paging.timers.accounts.exempt.list())
+    const isShort = this.usage.tasks >= warningUsage
+    this.fullQueues = isShort ? findLargestQueues([...tasks, ...exempt]) : []
+  }
+
+  #warnIfShort(nowMs: number): void {
+    if (this.usage.tasks < warningUsage && this.usage.lines < 1) return
+    const isCritical = this.#isCritical()
+    const isWorse = isCritical && !this.#warned.isCritical
+    if (!isWorse && nowMs < this.#warned.atMs + warnEveryMs) return
+    this.#warned = { atMs: nowMs, isCritical }
+    const { cappedQueues, largestQueues } = this.listShortages()[0] ?? {}
+    this.#options.warn(
+      'the backlog is short of memory: reduce it, or add memory and enlarge the heap',
+      { usage: this.usage, cappedQueues, largestQueues },
     )
-    for (const [part, { length }] of byPart) {
-      if (Math.min(countQueue(part), count / stride) < sampledMax) continue
-      if (length < largeShare * countQueue(part)) continue
-      if (!this.#cappedParts.has(part)) this.#warnAtMs = -Infinity
-      this.#cappedParts.add(part)
-      for (const { machine } of replicas) machine.paging.timers.unlistedQueues.add(part)
-    }
   }
 
   /**
-   * A large fairness key is a part of its own, so that its cap spares the others. The small keys of
-   * a lane form one part. Timers that older builds stored can slip past such caps, because they
-   * lack their lane or key. Whole queues are therefore capped if the usage keeps growing.
+   * A follower lists a task that has ended or was postponed while its timer was being loaded, and
+   * would keep it for days. If a sample finds one, the next tick looks for more.
    */
-  #groupByPart(sample: readonly SampledTask[], usage: number): Map<string, SampledTask[]> {
-    if (this.#cappedParts.size === 0) this.#wholeCapUsage = Math.max(1, usage) + reserveShare
-    const byKey = Map.groupBy(sample, ({ parts: [, , key] }) => key)
-    return Map.groupBy(sample, ({ parts: [queue, lane, key] }) => {
-      if (usage >= this.#wholeCapUsage || this.#cappedParts.has(queue)) return queue
-      const isLarge = (byKey.get(key)?.length ?? 0) >= largeShare * sample.length
-      return isLarge || this.#cappedParts.has(key) ? key : lane
-    })
-  }
-
-  #sampleListedTasks({ machine, due, handle }: ShardReplica, stride: number): SampledTask[] {
+  #dropStaleTasks({ machine, due, handle }: ShardReplica, stride: number): void {
     // The store's rows do not match the machine while a snapshot is being installed.
-    if (handle?.appliedMeta() === undefined) return []
+    if (handle?.appliedMeta() === undefined) return
     const { paging } = machine
-    const keys = due.listKeyColumns().flatMap((one) => one.sample(stride, this.#sampleCount))
-    return keys.flatMap((key) => {
+    const keys = due.listKeyColumns().flatMap((one) => one.sample(stride, this.#searchCount))
+    for (const key of keys.filter((one) => due.lanes.has(one))) {
       const task = machine.peekTask(key)
-      if (task && isWaiting(task) && task.nextAttemptAtMs < paging.timers.boundMs) {
-        const timer = timerOfTask(task)
-        const parts = nameQueueParts(qualifyQueue(key, task.definition.queue), timer)
-        return { parts, isOrdered: timer.extra?.turn !== undefined }
-      }
-      // A follower lists a task that has ended or was postponed while its timer was being loaded,
-      // and would keep it for days. The next tick looks for more of them.
-      if (due.lanes.has(key)) this.#sampled.atMs = -Infinity
+      if (task && isWaiting(task) && task.nextAttemptAtMs < paging.timers.boundMs) continue
       due.lanes.leave(key)
-      return []
-    })
-  }
-
-  #relist(replicas: readonly ShardReplica[]): void {
-    for (const replica of replicas) replica.relistQueues(this.#fittingParts)
-    if (replicas.some(({ isSorting }) => isSorting)) return
-    for (const part of this.#cappedParts) {
-      if (replicas.some(({ machine }) => machine.paging.timers.unlistedQueues.has(part))) continue
-      this.#cappedParts.delete(part)
+      this.#searchAtMs = 0
     }
   }
+}
+
+function isRestricted({ state, share }: MemoryAccount): boolean {
+  return state !== 'complete' && share < Infinity
+}
+
+/** Lists the queues that hold at least half as much as the largest one, beginning with that. */
+function findLargestQueues(accounts: readonly MemoryAccount[]): string[] {
+  const counts = new Map<string, number>()
+  for (const { queue, count } of accounts) counts.set(queue, (counts.get(queue) ?? 0) + count)
+  counts.delete('')
+  const sorted = [...counts].sort(([, a], [, b]) => b - a)
+  const largestCount = sorted[0]?.[1] ?? 0
+  return sorted.filter(([, count]) => 2 * count >= largestCount).map(([queue]) => queue)
 }

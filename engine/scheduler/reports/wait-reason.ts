@@ -6,8 +6,8 @@ import { clusterScope } from '#engine/catalog/active-pauses'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import type { ConnectionUse } from '#engine/delivery/host-connections'
 import { hostOfTask } from '#engine/shard/task-host'
-import { parseWaitList } from '#engine/dispatch/lanes/wait-list'
-import { joinKey, type TaskRecord, type VisibleTaskState } from '#machine'
+import { isWaitList, parseWaitList } from '#engine/dispatch/lanes/wait-list'
+import { joinKey, qualifyQueue, type TaskRecord, type VisibleTaskState } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { HostDelay } from '#engine/dispatch/hosts/host-delays'
 import { classifyScope } from '#engine/dispatch/limits/limit-view'
@@ -149,6 +149,14 @@ export function findWaitReason(
     if (isCause) return { reason: 'HOST_BUSY', connections }
   }
   return reason && { reason }
+}
+
+/** Returns whether a due task is on disk, or has no line, because its queue has used up a share. */
+export function waitsForMemory({ machine, lanes }: DueTasks, task: TaskRecord): boolean {
+  const { key, definition } = task
+  if (machine.stateOf(task) !== 'READY') return false
+  if (lanes.has(key)) return isWaitList(lanes.waitListOf(key) ?? '', 'overflow')
+  return machine.paging.timers.accounts.isIncomplete(qualifyQueue(key, definition.queue))
 }
 
 /** Returns the result of `findWaitReason`, with details that cost further reads. */

@@ -45,7 +45,8 @@ export interface FoundTask {
   readonly clockMs: number
 }
 
-export type ReadTask = Located & FoundTask & { readonly hold: WaitReason | undefined }
+export type ReadTask = Located &
+  FoundTask & { readonly hold: WaitReason | undefined; readonly lacksMemory?: boolean | undefined }
 
 export interface WrittenTask extends Omit<FoundTask, 'task'> {
   readonly key: string
@@ -91,9 +92,9 @@ export async function readTask(
   const name = locateTask(context, v, request)
   v.check()
   const read = { tasks: [name.key], stale: isStale(request), ...more }
-  const { tasks, clockMs, holds } = await readShard(context, name.shard, read, call)
+  const { tasks, clockMs, holds, lackMemory } = await readShard(context, name.shard, read, call)
   if (tasks[0] === undefined) throw notFound(name.key)
-  return { ...name, task: tasks[0], clockMs, hold: holds?.[0] }
+  return { ...name, task: tasks[0], clockMs, hold: holds?.[0], lacksMemory: lackMemory?.[0] }
 }
 
 export async function writeTask(

@@ -77,13 +77,14 @@ export async function explainWait(
 
 export async function readCircumstances(
   context: ExplainContext,
-  { task, clockMs, hold }: Pick<ReadTask, 'task' | 'clockMs' | 'hold'>,
+  { task, clockMs, hold, lacksMemory }: Pick<ReadTask, 'task' | 'clockMs' | 'hold' | 'lacksMemory'>,
 ): Promise<TaskCircumstances> {
   const workers = hold?.reason === 'NO_WORKER' ? await context.workers() : []
   return {
     clockMs,
     presentMs: context.clock.wallMs(),
     hold,
+    lacksMemory,
     workers,
     pause: findPause(context, task),
   }
@@ -101,11 +102,16 @@ async function explainHeldTasks(
   const due = open.tasks.filter((one) => stateAt(one, open.clockMs) === 'READY')
   if (due.length === 0) return []
   const read = { tasks: due.map(({ key }) => key), explains: true }
-  const { tasks, clockMs, holds } = await readShard(context, open.shard, read, call)
+  const { tasks, clockMs, holds, lackMemory } = await readShard(context, open.shard, read, call)
   const findings = new Map<string, Explanation>()
   for (const [at, task] of tasks.entries()) {
     if (task === undefined || stateAt(task, clockMs) !== 'READY') continue
-    const moment = await readCircumstances(context, { task, clockMs, hold: holds?.[at] })
+    const moment = await readCircumstances(context, {
+      task,
+      clockMs,
+      hold: holds?.[at],
+      lacksMemory: lackMemory?.[at],
+    })
     const [finding] = explainCurrentState(task, moment)
     const reason = `${finding?.code} ${task.definition.queue}`
     if (finding === undefined || findings.has(reason)) continue

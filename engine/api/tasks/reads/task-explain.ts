@@ -94,6 +94,7 @@ export interface TaskCircumstances {
   readonly pause: Paused | undefined
   /** The reason why the task is held back, according to the shard's leader. */
   readonly hold: WaitReason | undefined
+  readonly lacksMemory?: boolean | undefined
   /** The connected workers, if the task waits for one. */
   readonly workers?: readonly WorkerInterests[]
 }
@@ -279,6 +280,12 @@ function explainReady(task: TaskRecord, moment: TaskCircumstances): Explanation 
   const key = extra?.concurrencyKey ?? ''
   const since = (message: string): Explanation =>
     buildExplanation(hold?.reason ?? 'CAPACITY', message, task.nextAttemptAtMs)
+  if (moment.lacksMemory === true) {
+    const message =
+      `it waits until earlier tasks of queue ${queue} have started, because they have used up ` +
+      `their share of a node's memory; see "schedctl problems"`
+    return buildExplanation('MEMORY', message, task.nextAttemptAtMs)
+  }
   if (hold === undefined) {
     return since(`it is due and waits for room among the executors of queue ${queue}`)
   }
