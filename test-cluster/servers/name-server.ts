@@ -1,14 +1,16 @@
-// A small DNS server for tests and benchmarks. It answers A and AAAA queries over UDP, and a
-// function decides whether a name exists, fails, is slow or gets no answer at all.
+// A small DNS server for tests and benchmarks. It answers A and AAAA queries, and a function
+// decides whether a name exists, fails, is slow or gets no answer at all. Like a real server, it
+// truncates an answer that is too large for UDP.
 
-import { createSocket, type RemoteInfo } from 'node:dgram'
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { isIP } from 'node:net'
+import { createServer, isIP, type Server } from 'node:net'
 
 export type NameReply =
   | { readonly addresses: readonly string[]; readonly ttl?: number; readonly delayMs?: number }
   | 'NXDOMAIN'
   | 'SERVFAIL'
+  | 'REFUSED'
   | 'SILENCE'
 
 /** `name` is in lower case. Only the reply's addresses of the asked family are sent. */
@@ -19,7 +21,7 @@ const familyByType = new Map([
   [1, 4],
   [28, 6],
 ])
-const errorCodes = { SERVFAIL: 2, NXDOMAIN: 3 }
+const errorCodes = { SERVFAIL: 2, NXDOMAIN: 3, REFUSED: 5 }
 
 export class NameServer {
   /** Queries from these addresses get no answer. */
@@ -28,11 +30,17 @@ export class NameServer {
   readonly #zone: Zone
   // A burst of thousands of queries would overflow the default buffer.
   readonly #socket = createSocket({ type: 'udp4', recvBufferSize: 4 << 20 })
+  #tcp: Server | undefined
   #isClosed = false
 
   constructor(zone: Zone) {
     this.#zone = zone
-    this.#socket.on('message', (query, from) => this.#answer(query, from))
+    this.#socket.on('message', (query, from) => {
+      const hasEdns = query.readUInt16BE(10) > 0
+      this.#answer(query, hasEdns ? 1_200 : 512, (packet) => {
+        if (!this.ignored.has(from.address)) this.#socket.send(packet, from.port, from.address)
+      })
+    })
   }
 
   /** Returns the server's `address:port`. Port 0 selects a free one. */
@@ -41,13 +49,34 @@ export class NameServer {
     return `${address}:${this.#socket.address().port}`
   }
 
+  /** Accepts TCP on the same port. A silent server stands for a firewall that passes only UDP. */
+  async listenOnTcp({ isSilent }: { readonly isSilent: boolean }): Promise<void> {
+    const { port, address } = this.#socket.address()
+    this.#tcp = createServer((socket) => {
+      const send = (packet: Buffer): void =>
+        void socket.write(Buffer.from([packet.length >> 8, packet.length & 255, ...packet]))
+      let unread = Buffer.alloc(0)
+      socket.on('error', () => socket.destroy())
+      socket.on('data', (data: Buffer) => {
+        unread = Buffer.concat([unread, data])
+        while (unread.length >= 2 && unread.length >= 2 + unread.readUInt16BE()) {
+          const end = 2 + unread.readUInt16BE()
+          if (!isSilent) this.#answer(unread.subarray(2, end), Infinity, send)
+          unread = unread.subarray(end)
+        }
+      })
+    })
+    await once(this.#tcp.listen(port, address), 'listening')
+  }
+
   close(): void {
+    this.#tcp?.close()
     this.#isClosed = true
     this.#socket.close()
   }
 
   /** The format is that of RFC 1035, section 4.1. */
-  #answer(query: Buffer, from: RemoteInfo): void {
+  #answer(query: Buffer, bytesMax: number, respond: (packet: Buffer) => void): void {
     this.queryCount += 1
     const labels: string[] = []
     let at = headerBytes
@@ -57,18 +86,21 @@ export class NameServer {
     const type = query.readUInt16BE(at)
     const family = familyByType.get(type) ?? 0
     const reply = this.#zone(labels.join('.').toLowerCase(), family)
-    if (reply === 'SILENCE' || this.ignored.has(from.address)) return
+    if (reply === 'SILENCE') return
     const { addresses = [], ttl = 0, delayMs = 0 } = typeof reply === 'string' ? {} : reply
     const code = typeof reply === 'string' ? errorCodes[reply] : 0
     const matching = addresses.filter((address) => isIP(address) === family)
+    const all = matching.map((address) => encodeRecord(type, ttl, address))
+    const isTruncated = at + 4 + Buffer.concat(all).length > bytesMax
+    const records = isTruncated ? [] : all
     const packet = Buffer.concat([
       query.subarray(0, 2),
-      Buffer.from([0x81, 0x80 | code, 0, 1, 0, matching.length, 0, 0, 0, 0]),
+      Buffer.from([isTruncated ? 0x83 : 0x81, 0x80 | code, 0, 1, 0, records.length, 0, 0, 0, 0]),
       query.subarray(headerBytes, at + 4),
-      ...matching.map((address) => encodeRecord(type, ttl, address)),
+      ...records,
     ])
     const send = (): void => {
-      if (!this.#isClosed) this.#socket.send(packet, from.port, from.address)
+      if (!this.#isClosed) respond(packet)
     }
     if (delayMs === 0) send()
     else setTimeout(send, delayMs).unref()

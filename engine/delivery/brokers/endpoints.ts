@@ -12,6 +12,8 @@ export interface EndpointSource {
   /** Returns the allowed endpoints. Throws an OpenError if there are none. */
   list(): Promise<readonly Endpoint[]>
   readonly isRefused: (address: string) => boolean
+  /** Has the names resolved again, after no endpoint could be opened (NAME-5). */
+  expire?(): void
 }
 
 export function createEndpoints(options: {
@@ -23,6 +25,9 @@ export function createEndpoints(options: {
   const isRefused = (address: string): boolean => guard.refuses(address)
   return {
     isRefused,
+    expire() {
+      for (const { host } of addresses) resolve.expire?.(host)
+    },
     async list() {
       const found: Endpoint[] = []
       let first: unknown

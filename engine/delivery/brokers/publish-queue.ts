@@ -203,6 +203,7 @@ export class PublishQueue implements Holder {
       const kind = error instanceof OpenError ? error.kind : 'CONNECT'
       failure = { kind, error: messageOf(error) }
       this.failures += 1
+      this.settings.endpoints.expire?.()
     }
     this.lastFailure = failure
     this.isOpening = false

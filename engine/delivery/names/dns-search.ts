@@ -12,11 +12,25 @@ export interface Found {
   readonly ttlMs?: number
 }
 
-/**
- * TIMEOUT and SERVFAIL are failures of name servers, which the system's resolver would meet too.
- * NONE means that DNS has no address, or could not be asked.
- */
-type Miss = 'TIMEOUT' | 'SERVFAIL' | 'NONE'
+/** NONE means that DNS has no address. ERROR is a refusal, a closed port or a flawed response. */
+type Miss = 'TIMEOUT' | 'SERVFAIL' | 'ERROR' | 'NONE'
+
+export interface SearchResult {
+  readonly found?: Found
+  /** Why addresses are missing, or may be. */
+  readonly miss: Miss
+  /** True if every query was answered. Otherwise the system may find more, or something else. */
+  readonly isCertain: boolean
+  /** True if the addresses were found after an earlier name of the search had failed. */
+  readonly mayBeOtherHost?: boolean
+}
+
+export interface SearchProgress {
+  /** True while only the IPv6 query has been answered, as when the other answer is too large. */
+  isIpv4Overdue: boolean
+}
+
+type SearchOptions = DnsOptions & { readonly progress: SearchProgress }
 
 export interface DnsOptions {
   readonly clock: Clock
@@ -31,6 +45,10 @@ const repeatAfterMs = 1_000
 export const ipv6WaitMs = 2_500
 /** These answers describe the server and not the name, so another server may do better. */
 const serverFailures = new Set<unknown>(['ESERVFAIL', 'EREFUSED', 'ENOTIMP'])
+/** Only these say that a name has no address. Any other error leaves that open. */
+const emptyAnswers = new Set<unknown>(['ENOTFOUND', 'ENODATA', 'EBADNAME'])
+/** Half an answer may lack the only family that this machine can reach, so it expires soon. */
+export const doubtfulTtlMs = 1_000
 
 type Query = (client: Resolver) => Promise<RecordWithTtl[]>
 
@@ -38,34 +56,37 @@ type Query = (client: Resolver) => Promise<RecordWithTtl[]>
 export async function searchDns(
   name: string,
   settings: NameSettings,
-  options: DnsOptions,
-): Promise<Found | Miss> {
+  options: SearchOptions,
+): Promise<SearchResult> {
   const searched = name.endsWith('.') ? [] : settings.searchDomains.map((one) => `${name}.${one}`)
   const isQualified = name.split('.').length > settings.ndots
   let miss: Miss = 'NONE'
-  let isSearchSilent = false
+  let isCertain = true
+  let isSearchOver = false
   for (const candidate of isQualified ? [name, ...searched] : [...searched, name]) {
-    if (isSearchSilent && candidate !== name) continue
+    if (isSearchOver && candidate !== name) continue
     const result = await queryAddresses(candidate, settings, options)
-    if (typeof result !== 'string') return result
+    const mayBeOtherHost = !isCertain
+    isCertain &&= result.isCertain
+    if (result.found !== undefined) return { ...result, isCertain, mayBeOtherHost }
     // If the name itself was asked first, a broken search domain does not overrule that answer.
-    const isIgnored = result === 'SERVFAIL' && isQualified && candidate !== name
-    if (result !== 'NONE' && !isIgnored) miss = result
-    if (result === 'TIMEOUT' && candidate !== name) isSearchSilent = true
+    const isIgnored = result.miss !== 'TIMEOUT' && isQualified && candidate !== name
+    if (result.miss !== 'NONE' && !isIgnored) miss = result.miss
+    if (result.endsSearch && candidate !== name) isSearchOver = true
   }
-  return miss
+  return { miss, isCertain }
 }
 
 async function queryAddresses(
   name: string,
-  { asksForIpv6, serverCount, serverTimeoutMs }: NameSettings,
-  { clock, servers }: DnsOptions,
-): Promise<Found | Miss> {
+  { asksForIpv6, serverCount, serverTimeoutMs, tryTimeoutMs }: NameSettings,
+  { clock, servers, progress }: SearchOptions,
+): Promise<SearchResult & { readonly endsSearch?: boolean }> {
   // Each name gets its own clients. A shared one would fit its timeouts to the fast names, blame
   // the server for the dead ones, and keep one source port, which makes answers easier to forge.
   const clients: Resolver[] = []
   const addClient = (timeout: number, order = servers): Resolver => {
-    const client = new Resolver({ timeout, tries: 5 })
+    const client = new Resolver({ timeout, maxTimeout: queryTimeoutMs, tries: 5 })
     if (order !== undefined) client.setServers(order)
     clients.push(client)
     return client
@@ -83,13 +104,23 @@ async function queryAddresses(
   // A client ignores a late answer once it has repeated its query. So the first waits for a slow
   // server, while a second makes up for lost packets and moves on to the other servers.
   const patient = addClient(queryTimeoutMs)
+  const listServersFrom = (turn: number): string[] => {
+    const all = patient.getServers()
+    return [...all.slice(turn), ...all.slice(0, turn)]
+  }
+  // With `timeout:1`, the system has left the first server by the time of our second query.
+  const secondTurn = tryTimeoutMs <= repeatAfterMs ? 1 : 0
   const hasty = new Promise<void>((proceed) =>
     timers.push(clock.after(repeatAfterMs, proceed)),
-  ).then(() => addClient(repeatAfterMs))
+  ).then(() => addClient(repeatAfterMs, listServersFrom(secondTurn)))
   let miss: Miss = 'NONE'
+  let endsSearch = true
   const noteFailure = ({ code }: NodeJS.ErrnoException): [] => {
     if (code === 'ETIMEOUT' || code === 'ECANCELLED') miss = 'TIMEOUT'
     else if (code === 'ESERVFAIL') miss = 'SERVFAIL'
+    else if (!emptyAnswers.has(code)) miss = 'ERROR'
+    // glibc tries the next search domain only after one of these answers.
+    if (code === 'ESERVFAIL' || emptyAnswers.has(code)) endsSearch = false
     return []
   }
   // Node's client leaves a silent server, but takes a reported failure as final. One broken server
@@ -97,24 +128,28 @@ async function queryAddresses(
   const failOver = (query: Query, answer: ReturnType<Query>, turn = 1): ReturnType<Query> =>
     answer.catch((error: NodeJS.ErrnoException) => {
       if (isCancelled || !serverFailures.has(error.code)) throw error
-      const all = patient.getServers()
-      if (turn > all.length) throw error
-      const client = addClient(2 * repeatAfterMs, [...all.slice(turn), ...all.slice(0, turn)])
+      if (turn > patient.getServers().length) throw error
+      const client = addClient(2 * repeatAfterMs, listServersFrom(turn))
       return failOver(query, query(client), turn + 1)
     })
   const ask = (query: Query): Promise<RecordWithTtl[]> =>
     failOver(query, Promise.race([query(patient), hasty.then(query)])).catch(noteFailure)
   const pending4 = ask((client) => client.resolve4(name, { ttl: true }))
   const pending6 = asksForIpv6 ? ask((client) => client.resolve6(name, { ttl: true })) : []
+  await Promise.race([pending4, pending6])
+  progress.isIpv4Overdue = asksForIpv6
   const ipv4 = await pending4
+  progress.isIpv4Overdue = false
   if (ipv4.length > 0) timers.push(clock.after(ipv6WaitMs, giveUp))
   const records = [...ipv4, ...(await pending6)]
   for (const timer of timers) timer.cancel()
   cancel()
-  if (records.length === 0) return miss
-  return {
-    addresses: records.map(({ address }, at) => ({ address, family: at < ipv4.length ? 4 : 6 })),
-    // Half an answer may lack the only family that this machine can reach, so it expires soon.
-    ttlMs: miss === 'NONE' ? 1_000 * Math.min(...records.map(({ ttl }) => ttl)) : 1_000,
-  }
+  const isCertain = miss === 'NONE'
+  if (records.length === 0) return { miss, isCertain, endsSearch }
+  const addresses = records.map(({ address }, at) => ({
+    address,
+    family: at < ipv4.length ? 4 : 6,
+  }))
+  const ttlMs = isCertain ? 1_000 * Math.min(...records.map(({ ttl }) => ttl)) : doubtfulTtlMs
+  return { found: { addresses, ttlMs }, miss, isCertain }
 }

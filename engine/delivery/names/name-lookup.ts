@@ -1,20 +1,33 @@
 // Looks a name up in the hosts file, then in DNS, and then with the system's resolver. That one
 // knows every source of names, but each call blocks a thread of the pool that also writes the log.
-//   NAME-1. A name in the hosts file or in DNS never waits for another name, and one whose name
-//       servers fail never reaches the system's resolver. Both hold unless `needsSystem` is true.
-//   NAME-2. At most `systemLookupsMax` calls of the system's resolver run at a time.
+//   NAME-1. A name in the hosts file, or with a whole answer in DNS, never waits for a thread, and
+//       dead names hold up its search only briefly. Both hold unless `needsSystem` is true.
+//   NAME-2. At most `systemLookupsMax` calls of the system's resolver run at a time, besides the
+//       fallbacks (NAME-6).
 
 import type { LookupAddress } from 'node:dns'
 import { lookup } from 'node:dns/promises'
 import { isDeepStrictEqual } from 'node:util'
+import { waitAtMost } from '#base/clock'
+import { setBounded } from '#engine/kernel/caches'
 import { countNetworkEvent } from '../network-counters.ts'
-import { type DnsOptions, type Found, searchDns } from './dns-search.ts'
+import {
+  type DnsOptions,
+  doubtfulTtlMs,
+  type Found,
+  queryTimeoutMs,
+  type SearchProgress,
+  type SearchResult,
+  searchDns,
+} from './dns-search.ts'
+import { LookupQueue, type Rank } from './lookup-queue.ts'
 import {
   type NameSettings,
   type NameSources,
   parseNameSettings,
   readNameSources,
 } from './name-settings.ts'
+import { type AskSystem, type Fallback, SystemFallback } from './system-fallback.ts'
 
 export type Resolved = (
   error: NodeJS.ErrnoException | null,
@@ -22,32 +35,66 @@ export type Resolved = (
   ttlMs?: number,
 ) => void
 
-export type Resolve = (hostname: string, resolved: Resolved) => void
+/** Gets an answer that has come after its lookup was reported as failed. */
+type LateAnswer = (addresses: readonly LookupAddress[]) => void
+
+export interface Resolve {
+  (hostname: string, resolved: Resolved, onLate?: LateAnswer): void
+  /** Tells a resolver with a cache that none of the name's addresses took a connection. */
+  readonly expire?: ((hostname: string) => void) | undefined
+}
 
 export interface NameLookupOptions extends DnsOptions {
   readonly systemLookupsMax: number
   /** Tests describe another machine with these two. */
   readonly readSources?: () => NameSources
-  readonly askSystem?: (name: string) => Promise<LookupAddress[]>
+  readonly askSystem?: AskSystem
 }
 
 const settingsAgeMsMax = 1_000
+
+export const lookupLimits = {
+  /**
+   * A search sends two queries, and dnsmasq refuses more than 150 at a time by default. With
+   * answers after 30 ms, 32 searches resolve a thousand names a second.
+   */
+  searchesMax: { PROMISING: 40, UNKNOWN: 32, FAILING: 8 },
+  /**
+   * An unanswered search gives up its place after this long. A longer time lets new dead names
+   * delay other new names, and a shorter one leaves more queries open at a slow name server.
+   */
+  placeMsMax: 250,
+  /** The system is asked beside a search that takes this long. One lost packet costs less. */
+  fallbackAfterMs: 1_500,
+  /** The IPv4 half of an answer is probably enough, so it waits only this long for the system. */
+  secondOpinionMs: 500,
+  rankedNamesMax: 32_768,
+} as const
+
+export function createNoAnswerError(name: string): NodeJS.ErrnoException {
+  return Object.assign(new Error(`no name server answered for ${name}`), { code: 'EAI_AGAIN' })
+}
 
 export class NameLookup {
   readonly #options: NameLookupOptions
   #sources: NameSources | undefined
   #settings: NameSettings | undefined
   #readAtMs = -Infinity
-  /** The calls of the system's resolver that run or wait. */
-  #systemCount = 0
-  readonly #waitingForSystem: (() => void)[] = []
+  readonly #searches = new LookupQueue(lookupLimits.searchesMax)
+  readonly #systemCalls: LookupQueue
+  readonly #fallback: SystemFallback
+  /** Whether the name servers responded to each name's last search. */
+  readonly #ranks = new Map<string, Rank>()
 
   constructor(options: NameLookupOptions) {
+    const max = options.systemLookupsMax
     this.#options = options
+    this.#systemCalls = new LookupQueue({ PROMISING: max, UNKNOWN: max, FAILING: max })
+    this.#fallback = new SystemFallback((name) => this.#callSystem(name), Math.max(2, max - 1))
   }
 
-  readonly resolve: Resolve = (hostname, resolved) => {
-    void this.#find(hostname.toLowerCase()).then(
+  readonly resolve: Resolve = (hostname, resolved, onLate) => {
+    void this.#find(hostname.toLowerCase(), onLate).then(
       ({ addresses, ttlMs }) => {
         countNetworkEvent('nameFound')
         return resolved(null, addresses, ttlMs)
@@ -59,17 +106,64 @@ export class NameLookup {
     )
   }
 
-  async #find(name: string): Promise<Found> {
+  async #find(name: string, onLate: LateAnswer | undefined): Promise<Found> {
     const settings = this.#loadSettings()
     const listed = settings.hosts.get(name)
     if (listed !== undefined) return { addresses: sortAddresses(listed, settings) }
     if (settings.needsSystem(name)) return await this.#askSystem(name)
-    const result = await searchDns(name, settings, this.#options)
-    if (result === 'NONE') return await this.#askSystem(name)
-    if (typeof result === 'string') {
-      throw Object.assign(new Error(`no name server answered for ${name}`), { code: 'EAI_AGAIN' })
-    }
-    return { ...result, addresses: sortAddresses(result.addresses, settings) }
+    const { clock } = this.#options
+    const place = this.#searches.enter(this.#ranks.get(name) ?? 'UNKNOWN')
+    if (!place.hasStarted) await place.started
+    const untilMs = clock.monotonicMs() + queryTimeoutMs
+    const progress = { isIpv4Overdue: false }
+    const search = this.#search(name, settings, progress)
+    void waitAtMost(clock, lookupLimits.placeMsMax, search).then(place.leave, place.leave)
+    const prompt = await waitAtMost(clock, lookupLimits.fallbackAfterMs, search)
+    if (prompt?.isCertain) return prompt.found ?? (await this.#askSystem(name))
+    // If the name servers respond at all, the system will probably not hang either.
+    const isPromising = prompt === undefined ? progress.isIpv4Overdue : prompt.miss !== 'TIMEOUT'
+    const fallback = this.#fallback.ask(name, isPromising ? 'PROMISING' : 'UNKNOWN')
+    const found = await this.#choose(search, fallback, untilMs).finally(fallback.abandon)
+    if (found !== undefined) return found
+    if (isUnknown(await search)) return await this.#askSystem(name)
+    void fallback.result.then((late) => Array.isArray(late) && onLate?.(late))
+    throw createNoAnswerError(name)
+  }
+
+  async #search(name: string, settings: NameSettings, progress: SearchProgress) {
+    const result = await searchDns(name, settings, { ...this.#options, progress })
+    const { found, miss } = result
+    const rank = found !== undefined || miss === 'NONE' ? 'PROMISING' : 'FAILING'
+    setBounded(this.#ranks, name, rank, lookupLimits.rankedNamesMax)
+    if (found === undefined) return result
+    return { ...result, found: { ...found, addresses: sortAddresses(found.addresses, settings) } }
+  }
+
+  /** Returns the system's addresses if they come in time, and otherwise ours, if there are any. */
+  async #choose(
+    search: Promise<SearchResult>,
+    fallback: Fallback,
+    untilMs: number,
+  ): Promise<Found | undefined> {
+    const { clock } = this.#options
+    const first = await Promise.race([fallback.result, search])
+    if (Array.isArray(first)) return toFound(first)
+    const own = await search
+    const { found, miss, mayBeOtherHost } = own
+    if (own.isCertain || isUnknown(own)) return found
+    // Neither a usable answer nor a name that is known to be dead waits for a free thread. Without
+    // its IPv4 half, an answer is of no use on most machines.
+    const isUsable = found !== undefined && (miss === 'NONE' || hasIpv4(found.addresses))
+    const isHopeful = fallback.rank !== 'FAILING'
+    const isWorthWaiting = isUsable
+      ? fallback.hasStarted() && isHopeful
+      : fallback.hasStarted() || isHopeful
+    const waitMs =
+      isUsable && !mayBeOtherHost ? lookupLimits.secondOpinionMs : untilMs - clock.monotonicMs()
+    if (!isWorthWaiting || waitMs <= 0) return found
+    const system = await waitAtMost(clock, waitMs, fallback.result)
+    if (Array.isArray(system)) return toFound(system)
+    return system !== undefined && mayBeOtherHost ? undefined : found
   }
 
   #loadSettings(): NameSettings {
@@ -85,19 +179,28 @@ export class NameLookup {
   }
 
   async #askSystem(name: string): Promise<Found> {
-    const { systemLookupsMax, askSystem } = this.#options
-    this.#systemCount += 1
-    if (this.#systemCount > systemLookupsMax) {
-      await new Promise<void>((proceed) => this.#waitingForSystem.push(proceed))
-    }
-    countNetworkEvent('systemLookup')
-    try {
-      return { addresses: await (askSystem?.(name) ?? lookup(name, { all: true })) }
-    } finally {
-      this.#systemCount -= 1
-      this.#waitingForSystem.shift()?.()
-    }
+    const place = this.#systemCalls.enter('UNKNOWN')
+    await place.started
+    return { addresses: await this.#callSystem(name).finally(place.leave) }
   }
+
+  async #callSystem(name: string): Promise<LookupAddress[]> {
+    countNetworkEvent('systemLookup')
+    return await (this.#options.askSystem?.(name) ?? lookup(name, { all: true }))
+  }
+}
+
+function isUnknown({ found, miss }: SearchResult): boolean {
+  return found === undefined && miss === 'NONE'
+}
+
+function hasIpv4(addresses: readonly LookupAddress[]): boolean {
+  return addresses.some(({ family }) => family === 4)
+}
+
+/** The system does not say if it has got only half an answer too. */
+function toFound(addresses: readonly LookupAddress[]): Found {
+  return hasIpv4(addresses) ? { addresses } : { addresses, ttlMs: doubtfulTtlMs }
 }
 
 /**

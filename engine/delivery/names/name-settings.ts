@@ -27,6 +27,8 @@ export interface NameSettings {
   readonly serverCount: number
   /** The system waits this long for each name server, over all its attempts. */
   readonly serverTimeoutMs: number
+  /** The system waits this long before it turns to the next name server. */
+  readonly tryTimeoutMs: number
   readonly asksForIpv6: boolean
   /** Returns whether this IPv6 address is tried before the host's IPv4 addresses. */
   readonly prefersIpv6: (address: string) => boolean
@@ -83,12 +85,14 @@ export function parseNameSettings(sources: NameSources): NameSettings {
     resultOrder === 'ipv4first' ||
     /^[ \t]*precedence\s+::ffff:0:0\/96\s+100\b/m.test(sources.gaiConf)
   const ownKinds = ipv6Kinds.filter((kind) => sources.ownAddresses.some((own) => kind.test(own)))
+  const tryTimeoutMs = 1_000 * (readOption('timeout', 5) || 1)
   return {
     hosts: parseHosts(isPlain ? sources.hosts : ''),
     searchDomains: domains.map((domain) => domain.replace(/\.$/, '')).filter(Boolean),
     ndots: readOption('ndots', 1),
     serverCount: listValues('nameserver').length || 1,
-    serverTimeoutMs: 1_000 * (readOption('timeout', 5) || 1) * (readOption('attempts', 2) || 1),
+    tryTimeoutMs,
+    serverTimeoutMs: tryTimeoutMs * (readOption('attempts', 2) || 1),
     asksForIpv6: !options.includes('no-aaaa'),
     prefersIpv6: (address) =>
       resultOrder === 'ipv6first' || (!prefersIpv4 && ownKinds.some((kind) => kind.test(address))),

@@ -10,7 +10,7 @@ import { type Clock, systemClock } from '#base/clock'
 import * as fc from '#fast-check'
 import { type NameReply, NameServer, type Zone } from '#test-tools'
 import { ipv6WaitMs, queryTimeoutMs } from './dns-search.ts'
-import { NameLookup, type NameLookupOptions } from './name-lookup.ts'
+import { lookupLimits, NameLookup, type NameLookupOptions } from './name-lookup.ts'
 import { type NameSources, parseNameSettings } from './name-settings.ts'
 import { readNetworkCount } from '../network-counters.ts'
 import { createResolver, resolverLimits, setDefaultResolver } from './resolver.ts'
@@ -61,10 +61,28 @@ async function setUp(t: TestContext, zone: Zone, options: Partial<NameLookupOpti
     new Promise((done) => {
       resolver(name, (error, all) => done(error?.code ?? all.map((one) => one.address).join(' ')))
     })
-  return { server, machine, ask, pass, timers }
+  return { server, machine, ask, pass, timers, resolver }
 }
 
-test('dead names delay no other name, and take no thread (NAME-1)', async (t) => {
+/** Stands for a system whose lookups last until the test ends them, with an address or without. */
+function createSlowSystem() {
+  const calls = new Map<string, (address?: string) => void>()
+  const askSystem = (name: string): Promise<dns.LookupAddress[]> =>
+    new Promise((found, failed) => {
+      calls.set(name, (address) => {
+        calls.delete(name)
+        if (address === undefined) failed(Object.assign(new Error(name), { code: 'EAI_AGAIN' }))
+        else found([{ address, family: 4 }])
+      })
+    })
+  const end = async (name: string, address?: string): Promise<void> => {
+    await until(() => calls.has(name))
+    calls.get(name)?.(address)
+  }
+  return { calls, askSystem, end }
+}
+
+test('dead names delay no other name (NAME-1)', async (t) => {
   const { ask, pass } = await setUp(t, (name) => {
     if (name === 'shop.test') return { addresses: ['192.0.2.1'] }
     return name === 'dead0.test' ? 'SERVFAIL' : 'SILENCE'
@@ -112,6 +130,82 @@ test('an answer lasts for its lifetime, and longer only while DNS fails (NAME-3,
   pass(resolverLimits.ttlMsMin)
   assert.equal(await ask('b.test'), 'EAI_AGAIN', 'a record without a lifetime is not kept')
   assert.equal(timers.size, 0)
+})
+
+test('a flood of dead names is bounded, and others pass it (NAME-1)', async (t) => {
+  const deadAsked = new Set<string>()
+  let deadReply: NameReply = 'SILENCE'
+  const { ask, pass } = await setUp(t, (name) => {
+    if (!name.startsWith('dead')) return { addresses: ['192.0.2.1'] }
+    deadAsked.add(name)
+    return deadReply
+  })
+  await ask('known.test')
+  pass(resolverLimits.ttlMsMin)
+  const dead = Array.from({ length: 200 }, (_, n) => ask(`dead${n}.test`))
+  assert.equal(await ask('known.test'), '192.0.2.1')
+  assert.equal(deadAsked.size, lookupLimits.searchesMax.UNKNOWN)
+  const fresh = ask('new.test')
+  pass(lookupLimits.placeMsMax)
+  assert.equal(await fresh, '192.0.2.1')
+  await until(() => deadAsked.size === 2 * lookupLimits.searchesMax.UNKNOWN)
+  deadReply = 'NXDOMAIN'
+  pass(queryTimeoutMs)
+  await Promise.all(dead)
+})
+
+test('dead names leave a fallback for half an answer, and then go last (NAME-6)', async (t) => {
+  const { calls, askSystem, end } = createSlowSystem()
+  const zone: Zone = (name, family) => {
+    if (name.startsWith('dead')) return 'SILENCE'
+    return family === 4 ? 'REFUSED' : { addresses: ['2001:db8::1'], ttl: 60 }
+  }
+  const { ask, pass } = await setUp(t, zone, { askSystem })
+  const dead = ['dead1.test', 'dead2.test', 'dead3.test'].map(ask)
+  pass(lookupLimits.fallbackAfterMs)
+  const half = ask('half.test')
+  await end('half.test', '192.0.2.1')
+  assert.equal(await half, '192.0.2.1')
+  assert.deepEqual([...calls.keys()], ['dead1.test'])
+  await end('dead1.test')
+  await until(() => calls.size === 1)
+  const [running = ''] = calls.keys()
+  pass(queryTimeoutMs)
+  assert.deepEqual(new Set(await Promise.all(dead)), new Set(['EAI_AGAIN']))
+
+  const again = ['dead1.test', 'dead4.test'].map(ask)
+  pass(lookupLimits.fallbackAfterMs)
+  await end(running, '192.0.2.2')
+  await until(() => calls.size === 1)
+  assert.deepEqual([...calls.keys()], ['dead4.test'])
+  assert.equal(await ask(running), '192.0.2.2', 'a late answer serves the next attempt')
+  pass(queryTimeoutMs)
+  await Promise.all(again)
+})
+
+test('half an answer expires after a second', async (t) => {
+  const whole = { addresses: ['192.0.2.1', '2001:db8::1'], ttl: 60 }
+  let ipv4: NameReply = 'REFUSED'
+  const { ask, pass } = await setUp(t, (_, family) => (family === 4 ? ipv4 : whole))
+  assert.equal(await ask('a.test'), '2001:db8::1')
+  ipv4 = whole
+  pass(1_000)
+  assert.equal(await ask('a.test'), '192.0.2.1 2001:db8::1')
+})
+
+test('a failed connection expires an answer, which serves while DNS fails (NAME-5)', async (t) => {
+  let reply: NameReply = { addresses: ['192.0.2.1'], ttl: 600 }
+  const { ask, pass, resolver } = await setUp(t, () => reply)
+  await ask('a.test')
+  reply = { addresses: ['192.0.2.2'], ttl: 600 }
+  resolver.expire?.('a.test')
+  assert.equal(await ask('a.test'), '192.0.2.1', 'a dead host costs one lookup a second')
+  pass(resolverLimits.ttlMsMin)
+  assert.equal(await ask('a.test'), '192.0.2.2')
+  reply = 'REFUSED'
+  pass(resolverLimits.ttlMsMin)
+  resolver.expire?.('a.test')
+  assert.equal(await ask('a.test'), '192.0.2.2')
 })
 
 test('a lost query is repeated after a second', async (t) => {
@@ -196,23 +290,30 @@ test("search domains are tried in the system's order", async (t) => {
 })
 
 test('a broken search domain hides neither a later one nor that a name is unknown', async (t) => {
-  const { ask, machine } = await setUp(t, (name) => {
+  const zone: Zone = (name) => {
     if (name.endsWith('.x.test')) return 'SERVFAIL'
     return name === 'app.y.test' ? { addresses: ['192.0.2.1'] } : 'NXDOMAIN'
-  })
+  }
+  const { calls, askSystem, end } = createSlowSystem()
+  const { ask, machine } = await setUp(t, zone, { askSystem })
   machine.resolvConf = 'search x.test y.test'
-  const answers = await Promise.all(['app', 'gone.test', 'db'].map(ask))
-  assert.deepEqual(answers, ['192.0.2.1', 'ENOTFOUND', 'EAI_AGAIN'])
+  const broken = ['db', 'cache'].map(ask)
+  await until(() => calls.size === 2)
+  assert.equal(await ask('app'), '192.0.2.1', 'our answer does not wait for a thread')
+  const gone = ask('gone.test')
+  await end('gone.test', '192.0.2.9')
+  assert.equal(await gone, '192.0.2.9', 'an unknown name goes to the other sources')
+  await Promise.all([end('db'), end('cache')])
+  assert.deepEqual(await Promise.all(broken), ['EAI_AGAIN', 'EAI_AGAIN'])
 })
 
 test('resolv.conf says when to leave a silent search domain', async (t) => {
-  const { ask, pass, machine, timers } = await setUp(t, (name) =>
-    name === 'shop.test' ? { addresses: ['192.0.2.1'] } : 'SILENCE',
-  )
+  const zone: Zone = (name) => (name === 'shop.test' ? { addresses: ['192.0.2.1'] } : 'SILENCE')
+  const { ask, pass, machine, timers } = await setUp(t, zone, createSlowSystem())
   machine.resolvConf = 'search x.test\noptions ndots:5 timeout:1 attempts:3'
   const asked = ask('shop.test')
   assert.equal(Math.max(...Array.from(timers, ({ atMs }) => atMs)), 3_000)
-  pass(3_000)
+  pass(queryTimeoutMs)
   assert.equal(await asked, '192.0.2.1')
 })
 
@@ -237,7 +338,7 @@ test('IPv6 comes first where the system prefers it, and ignored AAAA queries do 
   assert.equal(await ask('six.test'), '2001:db8::1')
   assert.equal(await ask('both.test'), '192.0.2.1 2001:db8::1')
   const old = ask('old.test')
-  await until(() => timers.size === 3)
+  await until(() => [...timers].some(({ atMs }) => atMs === ipv6WaitMs))
   pass(ipv6WaitMs)
   assert.equal(await old, '192.0.2.1')
   machine.ownAddresses = ['2001:db8::9']

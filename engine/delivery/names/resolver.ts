@@ -3,6 +3,8 @@
 //   NAME-3. A name has at most one lookup in flight.
 //   NAME-4. An expired answer is served only if its refresh is slow or has failed (RFC 8767), and
 //       never after a name server has said that the name no longer exists.
+//   NAME-5. An answer expires once none of its addresses takes a connection. Docker, for example,
+//       gives every answer ten minutes, although a recreated container has a new address at once.
 
 import dns, { type LookupAddress } from 'node:dns'
 import { isIP, type LookupFunction } from 'node:net'
@@ -28,7 +30,8 @@ export const resolverLimits = {
 } as const
 
 interface Answer {
-  readonly untilMs: number
+  readonly foundAtMs: number
+  untilMs: number
   /** A lifetime of zero forbids serving the answer after it has expired. */
   readonly mayBeStale: boolean
   readonly addresses: readonly LookupAddress[]
@@ -49,6 +52,19 @@ export function createResolver(options: {
   const lookups = new Map<string, PendingLookup>()
   const answers = new Map<string, Answer>()
 
+  function store(hostname: string, addresses: Answer['addresses'], ttlMs: number = ttlMsDefault) {
+    const foundAtMs = clock.monotonicMs()
+    const untilMs = foundAtMs + Math.min(Math.max(ttlMs, ttlMsMin), ttlMsMax)
+    const answer = { foundAtMs, untilMs, addresses, mayBeStale: ttlMs > 0 }
+    setBounded(answers, hostname, answer, answersMax)
+  }
+
+  /** The shortest lifetime still applies, or each attempt at a dead host would cost a query. */
+  function expire(hostname: string): void {
+    const known = answers.get(hostname)
+    if (known !== undefined) known.untilMs = known.foundAtMs + ttlMsMin
+  }
+
   function startLookup(hostname: string, caller: Resolved, expired: Answer | undefined): void {
     const lookup: PendingLookup = { callers: [caller] }
     lookups.set(hostname, lookup)
@@ -61,19 +77,18 @@ export function createResolver(options: {
         lookup.stale = expired.addresses
         answer(null, expired.addresses)
       })
-    options.resolve(hostname, (error, addresses, ttlMs = ttlMsDefault) => {
+    const finish: Resolved = (error, addresses, ttlMs) => {
       timer?.cancel()
       lookups.delete(hostname)
-      if (error === null) {
-        const untilMs = clock.monotonicMs() + Math.min(Math.max(ttlMs, ttlMsMin), ttlMsMax)
-        setBounded(answers, hostname, { untilMs, addresses, mayBeStale: ttlMs > 0 }, answersMax)
-      } else if (error.code === 'ENOTFOUND') answers.delete(hostname)
+      if (error === null) store(hostname, addresses, ttlMs)
+      else if (error.code === 'ENOTFOUND') answers.delete(hostname)
       else if (expired !== undefined) return answer(null, expired.addresses)
       answer(error, addresses)
-    })
+    }
+    options.resolve(hostname, finish, (late) => store(hostname, late))
   }
 
-  return (hostname, resolved) => {
+  const resolve: Resolve = (hostname, resolved) => {
     const known = answers.get(hostname)
     const lookup = lookups.get(hostname)
     const overdueMs = clock.monotonicMs() - (known?.untilMs ?? -Infinity)
@@ -88,6 +103,7 @@ export function createResolver(options: {
         known?.mayBeStale && overdueMs < staleMsMax ? known : undefined,
       )
   }
+  return Object.assign(resolve, { expire })
 }
 
 /** Returns a resolver for this machine. Records expire in real time, even in tests. */

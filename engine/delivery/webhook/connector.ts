@@ -3,14 +3,15 @@
 //       change it (DNS rebinding).
 //   EGRESS-2. The remote address is checked again after connecting, before a byte is sent.
 
-import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import { createSecureContext, type TLSSocket } from 'node:tls'
 import { buildConnector } from 'undici'
 import { systemClock } from '#base/clock'
 import { memoized } from '#engine/kernel/caches'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
 import { countNetworkEvent } from '../network-counters.ts'
-import { type Resolve, toSocketLookup } from '../names/resolver.ts'
+import { AddressRace } from '../names/address-race.ts'
+import type { Resolve } from '../names/resolver.ts'
 import type { ClientCertificate } from './destination.ts'
 import { makeParserLenient } from './lenient-parser.ts'
 import { TlsSessions } from './tls-sessions.ts'
@@ -19,6 +20,7 @@ import { TlsSessions } from './tls-sessions.ts'
 export const connectTimeoutMs = 10_000
 /** TCP probes a connection that has been silent for this long. */
 export const probeAfterMs = 60_000
+const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: probeAfterMs }
 
 export interface Connector {
   readonly connect: buildConnector.connector
@@ -30,11 +32,6 @@ export interface Connector {
 
 /** Wraps a connector to redirect its connections. Only test clusters use this. */
 export type Route = (direct: Connector) => Connector
-
-export class ConnectTimedOut extends Error {
-  override readonly name = 'ConnectTimedOut'
-  readonly code = 'ETIMEDOUT'
-}
 
 export function createConnector(options: {
   readonly guard: AddressGuard
@@ -77,7 +74,7 @@ export function createConnector(options: {
     }
   }
   /** Sockets not yet handed to the HTTP client, including those in the TLS handshake. */
-  const opening = new Set<Socket>()
+  const opening = new Set<AddressRace>()
 
   const connectWith = (certificate?: ClientCertificate): buildConnector.connector => {
     let secure: buildConnector.connector | undefined
@@ -92,61 +89,35 @@ export function createConnector(options: {
       }
       // If OpenSSL rejects the certificate, this throws, and undici fails the request.
       const startTls = isSecure ? (secure ??= buildTlsConnector(certificate)) : undefined
-      const lookup = createGuardedLookup(guard, options.resolve, port)
+      const resolve = createGuardedResolver(guard, options.resolve, port)
       const handOver: buildConnector.Callback = (...result) => {
-        opening.delete(socket)
+        opening.delete(race)
         callback(...result)
         if (result[0] !== null) return
         countNetworkEvent(isSecure ? 'tlsConnection' : 'plainConnection')
         makeParserLenient(result[1])
       }
-      const socket = open({ host, port, lookup }, (error) => {
-        const refusal = error ?? checkRemoteAddress(socket, { host, port }, guard)
+      const how = { socket: { ...socketOptions, host, port }, resolve, timeoutMs: connectTimeoutMs }
+      const race = new AddressRace(how, (socket) => {
+        if (socket instanceof Error) return handOver(socket, null)
+        const refusal = checkRemoteAddress(socket, { host, port }, guard)
         if (refusal !== undefined) {
           socket.destroy()
           handOver(refusal, null)
         } else if (startTls) startTls({ ...target, httpSocket: socket }, handOver)
         else handOver(null, socket)
       })
-      opening.add(socket)
+      opening.add(race)
     }
   }
   const direct: Connector = {
     connect: connectWith(),
     connectAs: memoized((certificate) => connectWith(certificate)),
     stop() {
-      for (const socket of opening) socket.destroy(new Error('the node is stopping'))
+      for (const race of opening) race.destroy(new Error('the node is stopping'))
     },
   }
   return options.route?.(direct) ?? direct
-}
-
-function open(
-  target: { readonly host: string; readonly port: number; readonly lookup: LookupFunction },
-  opened: (error: Error | undefined) => void,
-): Socket {
-  const socket = connectSocket({
-    ...target,
-    autoSelectFamily: true,
-    noDelay: true,
-    keepAlive: true,
-    keepAliveInitialDelay: probeAfterMs,
-  })
-  let isOpened = false
-  const once = (error: Error | undefined): void => {
-    if (isOpened) return
-    isOpened = true
-    socket.setTimeout(0)
-    opened(error)
-  }
-  socket.setTimeout(connectTimeoutMs, () => {
-    if (!isOpened) socket.destroy(new ConnectTimedOut(`no connection after ${connectTimeoutMs} ms`))
-  })
-  socket.once('connect', () => once(undefined))
-  // This listener is never removed, so that an error after the handover to the HTTP client is not
-  // unhandled.
-  socket.on('error', once)
-  return socket
 }
 
 function checkRemoteAddress(
@@ -161,16 +132,15 @@ function checkRemoteAddress(
   return guard.refuses(far, port) ? new AddressRefused(host, [far], port) : undefined
 }
 
-/**
- * Returns a DNS lookup function that yields only the addresses that the guard allows (EGRESS-1).
- */
-function createGuardedLookup(guard: AddressGuard, resolve: Resolve, port: number): LookupFunction {
-  return toSocketLookup((hostname, resolved) => {
+/** Returns a resolver that yields only the addresses that the guard allows (EGRESS-1). */
+function createGuardedResolver(guard: AddressGuard, resolve: Resolve, port: number): Resolve {
+  const guarded: Resolve = (hostname, resolved) => {
     resolve(hostname, (error, addresses) => {
       const usable = addresses.filter(({ address }) => !guard.refuses(address, port))
       if (error !== null || usable.length > 0) return resolved(error, usable)
       const all = addresses.map(({ address }) => address)
       resolved(new AddressRefused(hostname, all, port), [])
     })
-  })
+  }
+  return Object.assign(guarded, { expire: resolve.expire })
 }
