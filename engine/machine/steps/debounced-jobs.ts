@@ -21,3 +21,16 @@ export function computeSparedFromMs(
 export function isSpared(state: State, sparedFromMs: number | undefined): boolean {
   return sparedFromMs !== undefined && nowMs(state) >= sparedFromMs
 }
+
+/**
+ * Returns whether a suspended job still has to retry a step, as when a neighbour of that step has
+ * just failed for good. A step does not count if the handler has since left it out of a pass,
+ * because it has lost a race or a deploy has removed it. Such a step stays RETRYING for ever.
+ */
+export function hasStepToRetry({ extra }: TaskRecord): boolean {
+  const releasedToken = extra?.released?.token ?? 0
+  return (extra?.steps?.list ?? []).some(
+    ({ state, backoff, token }) =>
+      state === 'RETRYING' && (backoff !== undefined || token >= releasedToken),
+  )
+}

@@ -191,3 +191,16 @@ for (const editsDuringPass of [false, true]) {
     assert.equal(debounce(0, editsDuringPass), '')
   })
 }
+
+test('STEP-10: an edit spares a sleeping job whose handler no longer takes a failed step', () => {
+  const shard = new Shard()
+  const reservation = { key: 'n/q\nk', windowMs: 0, onConflict: 'DEBOUNCE', maxWaitMs: 1 } as const
+  shard.apply({ type: 'CreateTask', ...buildWriteTarget('job'), definition, reservation })
+  begin(shard)('removed', { state: 'RETRYING' })
+  shard.run('job', 'FAILED_RETRYABLE', { backoffMs: 1_000 })
+  passTime(shard, 2_000)
+  begin(shard)('nap', sleepUntil(100_000))
+  suspend(shard)
+  shard.apply({ type: 'CreateTask', ...buildWriteTarget('next'), definition, reservation })
+  assert.equal(shard.stateOf('job'), 'RETRYING')
+})

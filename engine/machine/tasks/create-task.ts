@@ -23,7 +23,7 @@ import type {
   TaskRecord,
 } from '../records/records.ts'
 import { addExtra, changeTask, insertTask, ok, removeTask, type State } from '../state.ts'
-import { computeSparedFromMs, isSpared } from '../steps/debounced-jobs.ts'
+import { computeSparedFromMs, hasStepToRetry, isSpared } from '../steps/debounced-jobs.ts'
 import { buildReplacingRevision, isKeyUnsafe, isRefusal } from './revisions.ts'
 import { hasEnded, isSuspended, isWaiting, plainTask } from './task-rules.ts'
 import { cancelNow } from './cancel-task.ts'
@@ -206,9 +206,7 @@ function insertSuccessor(
     command.reservation && computeSparedFromMs(state, holder, command.reservation)
   const isOverdue = isSpared(state, sparedFromMs)
   const spared = sparedFromMs === undefined ? {} : { sparedFromMs }
-  // A job is also suspended when one step has failed for good, although others await a retry.
-  const isFailing = holder.extra?.steps?.list.some((step) => step.state === 'RETRYING') === true
-  const goesOn = isOverdue && isSuspended(holder) && !isFailing
+  const goesOn = isOverdue && isSuspended(holder) && !hasStepToRetry(holder)
   // A retry of the old content must not arrive after the new task.
   if (isEditable || (holder.state === 'RETRYING' && !goesOn)) {
     cancelNow(state, holder, { hash: 0, reason: '', end: 'REPLACED' })
