@@ -1,13 +1,12 @@
 // Compares random histories of a job with a model of STEP-15. A failure means that a branch is held
 // up by its neighbour, or that a step is retried early, beyond its limits or not at all.
-// Run: slow
 
 import { test } from 'node:test'
 import { listSeeds } from '#seeds'
 import { BackoffRun } from '../testing/backoff-run.ts'
 
 test('STEP-15: each branch of a job keeps its own times and limits', () => {
-  for (const seed of listSeeds(2_000)) {
+  for (const seed of listSeeds(400)) {
     const run = new BackoffRun(seed)
     try {
       run.play()

@@ -174,6 +174,8 @@ export class BackoffRun {
     if (isExhausted) {
       model.jobWaitsUntilMs = this.#nowMs
       model.jobUsage = { attemptCount: 0, agesFromMs: this.#nowMs }
+      // Only now is a job suspended beside a failing step, which a random edit would rarely meet.
+      if (this.#oneIn(2)) this.#debounceInBacklog()
     } else if (model.hasWaits()) {
       for (const name of names) model.retries.set(name, { ...model.jobUsage, untilMs })
       this.#checkShownRetry()
@@ -237,10 +239,19 @@ export class BackoffRun {
 
   /** Edits a failing job while it runs or is suspended. At other times an edit just cancels it. */
   #debounce(): void {
-    if (this.#hasSuccessor || this.#model.retries.size === 0) return
-    if (this.#job.lease === undefined && !isSuspended(this.#job)) return
+    const hasBackoffs = this.#model.retries.size > 0
+    const isAtRisk = isSuspended(this.#job)
+      ? hasBackoffs || this.#listGranted('RETRYING').length > 0
+      : hasBackoffs && this.#job.lease !== undefined
+    if (this.#hasSuccessor || !isAtRisk) return
     this.#enqueue('successor')
     this.#hasSuccessor = true
+  }
+
+  /** Edits the job, and then holds it up until its next pass would retry the failing steps. */
+  #debounceInBacklog(): void {
+    this.#debounce()
+    for (const { untilMs } of this.#model.retries.values()) this.#advanceTo(untilMs)
   }
 
   #endCall(): void {
