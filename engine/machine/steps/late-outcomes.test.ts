@@ -204,3 +204,17 @@ test('STEP-10: an edit spares a sleeping job whose handler no longer takes a fai
   shard.apply({ type: 'CreateTask', ...buildWriteTarget('next'), definition, reservation })
   assert.equal(shard.stateOf('job'), 'RETRYING')
 })
+
+test('STEP-2: a branch that goes on after a failed retry does not renew the age of that step', () => {
+  const shard = new Shard()
+  const aging = { ...definition, retry: { ...retry, maxAttempts: 0, maxAgeMs: 8_000 } }
+  shard.apply({ type: 'CreateTask', ...buildWriteTarget('job'), definition: aging })
+  for (const poll of ['a', 'b', 'c']) {
+    const save = begin(shard)
+    save('charge', { state: 'RETRYING' })
+    save(poll)
+    shard.run('job', 'FAILED_RETRYABLE', { backoffMs: 3_000 })
+    passTime(shard, 3_000)
+  }
+  assert.match(describeSteps(shard), /charge FAILED/)
+})

@@ -57,7 +57,8 @@ export function saveStep(state: State, { key, token, step, child }: SaveStep): O
     const attemptsBefore = Math.min(renewed, task.extra?.attemptsBefore ?? 0)
     amendSteps(state, task, { steps, attemptsBefore })
   } else {
-    amendSteps(state, task, { steps, attemptsBefore: renewed, agesFromMs: nowMs(state) })
+    const age = keepsAge(state, steps, token) ? {} : { agesFromMs: nowMs(state) }
+    amendSteps(state, task, { steps, attemptsBefore: renewed, ...age })
     renewTimeout(state, task, task.lease)
   }
   return ok(version)
@@ -91,6 +92,16 @@ function countForgivenAttempts(task: TaskRecord, steps: Steps, token: number): n
   // A step that keeps failing must not get more attempts because its neighbours make progress.
   const usedCount = Math.max(1, ...listFailingSteps(steps, token).map((one) => one.attemptCount))
   return Math.max(0, task.attemptCount - usedCount)
+}
+
+/**
+ * Returns whether a step's retry has failed in this pass. A neighbour that polls would otherwise
+ * renew that step's age for ever. A first failure does not count, so that a long neighbour cannot
+ * use up the age before any retry.
+ */
+function keepsAge(state: State, steps: Steps, token: number): boolean {
+  if (!isRuleActive(state, 'waitsEndDuringBackoffs')) return false
+  return listFailingSteps(steps, token).some(({ attemptCount }) => attemptCount > 1)
 }
 
 export function blameStep(state: State, { key, token, name }: BlameStep): Outcome {
