@@ -6,7 +6,7 @@ import { listSeeds } from '#seeds'
 import { BackoffRun } from '../testing/backoff-run.ts'
 
 test('STEP-15: each branch of a job keeps its own times and limits', () => {
-  for (const seed of listSeeds(400)) {
+  for (const seed of listSeeds(800)) {
     const run = new BackoffRun(seed)
     try {
       run.play()
