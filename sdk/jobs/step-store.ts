@@ -24,6 +24,11 @@ type Send<T> = (sequence: number) => Promise<T>
 
 const awaitNextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
+async function answerAfter<T>(earlier: Promise<void>, sent: Promise<T>): Promise<T> {
+  await Promise.allSettled([earlier, sent])
+  return await sent
+}
+
 export class StepStore {
   readonly #client: SchedulerClient
   readonly #context: JobContext
@@ -80,7 +85,7 @@ export class StepStore {
     const sendNow = (): Promise<T> => send(acceptsSequence ? this.#outcomeCount : 0)
     let answer: Promise<T>
     if (earlier === undefined) answer = sendNow()
-    else if (acceptsSequence) answer = sendNow().finally(() => earlier)
+    else if (acceptsSequence) answer = answerAfter(earlier, sendNow())
     else answer = earlier.then(sendNow)
     this.#lastAnswer = answer
     try {
