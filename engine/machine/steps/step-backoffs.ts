@@ -81,8 +81,8 @@ function computeAgeEndMs({ definition }: TaskRecord, { agesFromMs }: Backoff): n
 
 /**
  * Returns the time of an attempt's retry. That is `atMs`, unless the whole job would wait until a
- * failing step is too old. In that case the job runs again when the step's backoff ends. A wait
- * that the handler has asked for is never shortened.
+ * failing step is too old. In that case the job runs again when the step's backoff ends. This also
+ * shortens a `RetryAfter` of another branch, because a later retry could do the work twice.
  */
 export function fitRetryToBackoffs(
   state: State,
@@ -92,7 +92,6 @@ export function fitRetryToBackoffs(
 ): number {
   const steps = task.extra?.steps
   if (steps === undefined || listStepsAtFault(steps, attempt).length > 0) return atMs
-  if ((attempt.details?.retryAfterMs ?? 0) > 0) return atMs
   const ends = listBackoffs(steps)
     .filter((backoff) => computeAgeEndMs(task, backoff) < atMs)
     .map(({ untilMs }) => Math.max(untilMs, presentClockMs(state), dueAtMs(task.definition)))

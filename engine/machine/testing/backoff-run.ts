@@ -205,8 +205,7 @@ export class BackoffRun {
         return model.backOffJob(untilMs)
       case 'throttle':
         this.#report('FAILED_RETRYABLE', { retryAfterMs: backoffMs })
-        model.jobWaitsUntilMs = untilMs
-        return
+        return model.backOffJob(untilMs)
       case 'snooze': {
         const agesAnew = this.#oneIn(2)
         this.#report('SNOOZED', { backoffMs, agesAnew })
