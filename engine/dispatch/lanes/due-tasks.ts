@@ -137,7 +137,8 @@ export class DueTasks implements QueueListener {
       if (row.kind === 'SCHEDULE') return this.schedules.lanes.add(row.key, 0)
       // A stored timer may lack the `extra` that its record has.
       const task = row.extra === undefined ? state.tasks.readMemory(row.key) : undefined
-      this.#enqueueInOrder(task ? { ...row, extra: buildDueExtra(task) } : row, queue, asOfMs)
+      const extra = task && buildDueExtra(task)
+      this.#enqueueInOrder(extra ? { ...row, extra } : row, queue, asOfMs)
       this.onCollect?.(row.key, row.dueMs)
     })
   }
