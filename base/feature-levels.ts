@@ -244,6 +244,8 @@ export const shardsSince = {
   runningSteps: 15,
   /** Workers number the outcomes of steps, so that they can send several at once (STEP-14). */
   stepSequences: 15,
+  /** Jobs wait for signals, and filters select those that do (SIGNAL-1). */
+  signals: 15,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -48,6 +48,7 @@ import { setupCommands } from './commands/setup.ts'
 import { shardCommands } from './commands/shard.ts'
 import { targetCommands } from './commands/target.ts'
 import { taskBulkCommands } from './commands/task-bulk.ts'
+import { taskSignalCommand } from './commands/task-signal.ts'
 import { taskLogsCommand } from './commands/task-logs.ts'
 import { taskReadCommands } from './commands/task-reads.ts'
 import { taskCommands } from './commands/task.ts'
@@ -59,6 +60,7 @@ const commands: readonly Registration[] = [
   group({ usage: 'task', summary: 'create, inspect, change and cancel tasks' }, [
     ...taskCommands,
     ...taskBulkCommands,
+    taskSignalCommand,
     ...taskReadCommands,
     taskLogsCommand,
   ]),

@@ -12,13 +12,17 @@ export type RetryingWord = 'BACKOFF' | (typeof snoozedWords)[number]
 interface ShownTask {
   readonly state?: string | undefined
   readonly snoozed?: boolean | undefined
-  readonly steps?: { readonly callingCount?: number; readonly sleepingCount?: number } | null
+  readonly steps?: {
+    readonly callingCount?: number
+    readonly sleepingCount?: number
+    readonly signalCount?: number
+  } | null
 }
 
 /** Returns the word that lists show for the task, in upper case. */
 export function nameState({ state = '', snoozed, steps }: ShownTask): string {
   if (!snoozed || state !== 'TASK_STATE_RETRYING') return state.replace('TASK_STATE_', '')
-  if (steps?.callingCount) return 'WAITING'
+  if (steps?.callingCount || steps?.signalCount) return 'WAITING'
   return steps?.sleepingCount ? 'SLEEPING' : 'SNOOZED'
 }
 

@@ -312,6 +312,18 @@ export class SchedulerClient {
     )
   }
 
+  /** Gives a job's step `name` its result, which is JSON text. A job's handle takes a value. */
+  async signalTask(
+    taskId: string,
+    name: string,
+    json: string,
+    options: NamespaceOptions = {},
+  ): Promise<SignalOutcome> {
+    const request = { ...this.calls.scope(options), taskId, name, value: json }
+    const { outcome } = await this.calls.call('SignalTask', request, options)
+    return outcome.replace('SIGNAL_OUTCOME_', '') as SignalOutcome
+  }
+
   /** Restarts a FAILED task, now or at a given time, with the same id and a fresh retry budget. */
   async retryTask(taskId: string, options: RetryOptions = {}): Promise<Task> {
     const request = {
@@ -527,6 +539,12 @@ export class SchedulerClient {
     return { ...this.calls.scope(options), taskId, etag: options.etag ?? '' }
   }
 }
+
+/**
+ * What has become of a signal. It is `REPEATED` if the job already has one of its name, and
+ * `TOO_LATE` if the wait has timed out or the job has ended. Neither changes the job.
+ */
+export type SignalOutcome = 'DELIVERED' | 'REPEATED' | 'TOO_LATE'
 
 const waitMsDefault = 30_000
 

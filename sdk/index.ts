@@ -1,6 +1,6 @@
 // The public exports of `@schedd/client`; exports.test.ts pins their names.
 
-export { SchedulerClient } from './client.ts'
+export { SchedulerClient, type SignalOutcome } from './client.ts'
 export type * from './calls/client-types.ts'
 export type {
   ClusterStatus,
@@ -108,7 +108,7 @@ export { all, type AllOptions, type GroupEnqueueOptions } from './jobs/group.ts'
 export type { Group, GroupMember, Member, Members } from './jobs/group.ts'
 export { type Implementation, type Job, job } from './jobs/job.ts'
 export { JobFailed } from './jobs/job-failed.ts'
-export type { JobHandle, JobUpdate, ResultOptions } from './jobs/job-handle.ts'
+export type { JobHandle, JobUpdate, ResultOptions, SignalOptions } from './jobs/job-handle.ts'
 export type {
   JobBulkOptions,
   JobCounts,
@@ -146,6 +146,7 @@ export {
   type StepEnqueueOptions,
   StepFailed,
   type Steps,
+  type WaitForOptions,
 } from './jobs/step-types.ts'
 export type {
   JobStep,

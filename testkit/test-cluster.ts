@@ -64,6 +64,13 @@ class OpenCluster implements TestCluster {
       now: () => new Date(Number(Atomics.load(time, 0))),
       advance: async (duration) => await this.move({ byMs: parseDuration(duration, 'duration') }),
       advanceTo: async (to) => await this.move({ toMs: parseTime(to, 'time') }),
+      advanceToTimeout: async (taskId, options) => {
+        await this.move({ byMs: 0 })
+        const { steps, state, endTime } = await this.client.getTask(taskId, options)
+        if (!steps?.signalTimeoutTime || endTime)
+          throw new Error(`the job ${taskId} waits for no signal: it is ${state}`)
+        await this.clock.advanceTo(steps.signalTimeoutTime)
+      },
     }
   }
 

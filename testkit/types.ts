@@ -39,6 +39,11 @@ export interface TestClock {
    * Moves the clock forward to `time`, like `advance`. The time must not be in the clock's past.
    */
   advanceTo(time: Time): Promise<void>
+  /**
+   * Runs what is due, and moves the clock to the timeout of the job's newest wait for a signal.
+   * Rejects if the job waits for none.
+   */
+  advanceToTimeout(taskId: string, options?: { readonly namespace?: string }): Promise<void>
 }
 
 /** Returns a `Response`. Anything else counts as status 200, and a thrown error as 500. */

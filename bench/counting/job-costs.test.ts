@@ -126,3 +126,43 @@ test('a step takes one commit', () =>
       },
     )
   }))
+
+test('a waiting job costs what a sleeping one does, and a signal what an enqueue does', () =>
+  playScene({ nodes: 1, shards: 2, timing: {}, disk: { writeMs: 0, syncMs: 0 } }, async (scene) => {
+    const poll = {
+      workerId: 'one',
+      queues: ['default'],
+      labels: { 'schedd/steps': '2' },
+      wait: { seconds: 3 },
+    }
+    const day = { seconds: 86_400 }
+    const measure = async (act: (taskId: string) => Promise<unknown>): Promise<Costs> => {
+      await scene.pass(120)
+      const before = readTotals(scene)
+      for (let at = 0; at < jobCount; at += 1) await act(`job-${at}`)
+      const after = readTotals(scene)
+      const each = (name: keyof Costs): number => (after[name] - before[name]) / jobCount
+      return { commits: each('commits'), fsyncs: each('fsyncs'), peerMessages: 0, ms: each('ms') }
+    }
+    /** Runs one pass of the job that `wake` makes due. The pass ends by storing `step`. */
+    const runPass = async (wake: () => Promise<unknown>, step: object): Promise<void> => {
+      const [{ assignments }] = await Promise.all([scene.call('LeaseTasks', poll), wake()])
+      const { task, attempt } = assignments[0] ?? assert.fail('the job is not due')
+      const report = { taskId: task?.taskId ?? '', leaseToken: attempt?.leaseToken ?? '' }
+      await scene.call('SaveStep', { ...report, ...step })
+      await scene.call('SnoozeTask', { report, snoozed: { awaitsSteps: true } })
+    }
+    const create = (taskId: string) => () => scene.call('CreateTask', { task: { taskId, ...job } })
+    const signal = (taskId: string, name: string) => () =>
+      scene.call('SignalTask', { taskId, name, value: '1' })
+    const sleeping = await measure((id) => runPass(create(`${id}s`), { name: 'a', sleep: day }))
+    const asleep = await measure(() => scene.pass(1))
+    const waiting = await measure((id) => runPass(create(id), { name: 'a', signalTimeout: day }))
+    const idle = await measure(() => scene.pass(1))
+    const woken = await measure((id) => runPass(signal(id, 'a'), { name: 'b', signalTimeout: day }))
+    const early = await measure((id) => signal(id, 'c')())
+    const figures = JSON.stringify({ sleeping, waiting, woken, early, asleep, idle })
+    assert.ok(early.commits <= 1.05 && idle.commits <= asleep.commits + 0.05, figures)
+    for (const { commits, ms } of [waiting, woken])
+      assert.ok(commits <= sleeping.commits + 0.1 && ms <= sleeping.ms * 1.2, figures)
+  }))

@@ -1,5 +1,6 @@
 // The demo's application is a small shop. Its orders are chains of jobs, and a few of them fail, so
-// that the dashboard has jobs, logs and dead letters to show. A customer's trial has steps.
+// that the dashboard has jobs, logs and dead letters to show. A customer's trial has steps, and a
+// refund waits for a click on its page.
 
 import { z } from 'zod'
 import { application, chain, job, NonRetryableError, type SchedulerClient } from '#sdk'
@@ -49,12 +50,26 @@ const trial = job('trial', {
   },
 })
 
+const refund = job('refund', {
+  input: order,
+  queue: 'demo-billing',
+  async run({ customer }, { step, log }) {
+    await step.run('ask', () => log.info(`asking for approval of a refund to ${customer}`))
+    if (!(await step.waitFor('approval', { timeout: '3d' }))) return 'not approved'
+    return await step.run('pay', () => `refunded to ${customer}`)
+  },
+})
+
 /** Declares the jobs, starts their worker, and places one order for each customer. */
 export async function startDemoShop(
   client: SchedulerClient,
   started: AsyncDisposableStack,
 ): Promise<void> {
-  const app = application({ name: 'demo-shop', jobs: [charge, sendReceipt, report, trial], client })
+  const app = application({
+    name: 'demo-shop',
+    jobs: [charge, sendReceipt, report, trial, refund],
+    client,
+  })
   const worker = await app.start({
     // The failures are intended, so their stack traces stay out of the terminal.
     onHandlerError() {},
@@ -66,4 +81,5 @@ export async function startDemoShop(
   started.defer(() => worker.stop({ deadlineMs: 1_000 }))
   for (const customer of customers) await chain(charge.with({ customer }), sendReceipt).enqueue()
   await trial.enqueue({ customer: 'ada' }, { id: 'trial-ada', ifExists: 'keep' })
+  await refund.enqueue({ customer: 'grace' }, { id: 'refund-grace', ifExists: 'keep' })
 }

@@ -73,6 +73,7 @@ export async function runDemo(options: DemoOptions, started: AsyncDisposableStac
   say(`registered ${taskCount} tasks, the first due in ${taskGapMs / 1_000} s`)
   say(`the task ${groupId} runs when its three children have finished`)
   say('a shop runs five orders as chains of jobs, and two cards fail on purpose')
+  say('refund-grace waits for you: click "Send signal" on its page, and send true')
   say(
     existed
       ? `the schedule "${scheduleId}" from an earlier run continues`

@@ -87,6 +87,9 @@ export const taskBulkCommands = [
         const isOver = task?.started && task.state === 'TASK_STATE_COMPLETED'
         const outcome = isOver ? 'completed without its children' : 'is due now'
         await done(taskKind, task, `task/${taskId} ${outcome}`)
+        const awaited = task?.steps?.awaitedSignal
+        if (awaited)
+          session.out.note(`its wait for the signal ${awaited} goes on; "task signal" ends it`)
       }
     },
   }),

@@ -33,6 +33,7 @@ export const taskFilterOptions = {
   '--status <statuses>': 'filter by the last HTTP status, for example 429,500-599,none',
   '--attempts <count>': 'only tasks with at least this many attempts',
   '--overdue <duration>': 'only unfinished tasks that have been due for longer than this',
+  '--waits-for <signal>': 'only unfinished jobs that wait for the signal of this name',
   '--due-from <time>': 'due at or after this time: RFC 3339, "in 5m", now',
   '--due-until <time>': 'due before this time',
   '--created-from <time>': 'created at or after this time',
@@ -41,8 +42,13 @@ export const taskFilterOptions = {
   '--ended-until <time>': 'ended before this time',
 }
 
-const { '--state <states>': _, '--overdue <duration>': __, ...ofFailures } = taskFilterOptions
-/** The filters without --state and --overdue, for commands that already imply a failed state. */
+const {
+  '--state <states>': _,
+  '--overdue <duration>': __,
+  '--waits-for <signal>': ___,
+  ...ofFailures
+} = taskFilterOptions
+/** The filters for commands that already imply a failed state. */
 export const failureFilterOptions = ofFailures
 
 export async function parseTaskFilter(
@@ -65,6 +71,7 @@ export async function parseTaskFilter(
       errorContains: options.error,
       payload:
         (contains ?? fields) === undefined ? undefined : withoutUndefined({ contains, fields }),
+      awaitedSignal: options.waitsFor,
       causeId: options.cause,
       httpStatuses: parseHttpStatuses(options.status, '--status'),
       attemptCountMin: parseOptionalInteger(options.attempts, '--attempts'),

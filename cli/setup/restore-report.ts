@@ -81,6 +81,8 @@ function printOutlook(out: Output, outlook: Outlook, options: RestoreOptions): v
   out.line(formatRow('in doubt', inDoubt))
   if (options.cutover !== undefined) return
   out.line(formatRow('', '(not counted: tasks due from now on, and runs yet to be created)'))
+  const waiting = `${tasks.awaitingSignals} jobs${where} wait for one`
+  out.line(formatRow('signals', `later ones are lost, so send them again; ${waiting}`))
   if (options.stoppedAt !== undefined) return
   const lastWrite = formatIsoTime(Math.max(point.manifest.completedMs, point.archive?.endMs ?? 0))
   out.line(formatRow('stopped', `at an unknown time after ${lastWrite}; if you know it, give`))

@@ -19,6 +19,7 @@ export const stepKind: MessageKind = defineKind('JobStep', {
     { header: 'ATTEMPTS', cell: (step) => text(step.attemptCount) },
     { header: 'OUTCOME', cell: formatOutcome },
     { header: 'TASK', wide: true, cell: (step) => text(step.taskId) },
+    { header: 'SENDER', wide: true, cell: (step) => text(step.sender) },
   ],
   details: (step, show) => [
     ['step', text(step.name)],
@@ -28,6 +29,7 @@ export const stepKind: MessageKind = defineKind('JobStep', {
     ['end', show.time(step.endTime)],
     ['attempts', text(step.attemptCount)],
     ['task', text(step.taskId)],
+    ['sender', text(step.sender)],
     ['result', text(step.result)],
     ['last error', [step.errorType, step.error].filter(Boolean).map(text).join(': ')],
     ...(step.log ?? []).map(({ level, message }, at): [string, string] => [
@@ -35,6 +37,13 @@ export const stepKind: MessageKind = defineKind('JobStep', {
       `${enumName('LOG_LEVEL_', level)} ${text(message)}`,
     ]),
   ],
+})
+
+export const signalKind: MessageKind = defineKind('SignalTaskResponse', {
+  name: 'signal',
+  plural: 'signals',
+  idField: 'outcome',
+  columns: [{ header: 'OUTCOME', cell: ({ outcome }) => enumName('SIGNAL_OUTCOME_', outcome) }],
 })
 
 function formatOutcome(step: Message<'JobStep'>): string {

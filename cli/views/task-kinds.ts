@@ -197,9 +197,13 @@ function taskDetails(task: Task, show: CellFormatter): Details {
     [findActiveWait(task) ? 'not before' : 'due', show.time(task.scheduleTime)],
     ['steps', task.steps ? `${task.steps.totalCount}, up to ${text(task.steps.lastName)}` : ''],
     ['sleeps until', task.snoozed ? show.time(task.steps?.sleepEndTime) : ''],
+    ['waits for signal', task.endTime ? '' : text(task.steps?.awaitedSignal)],
+    ['signal timeout', task.endTime ? '' : show.time(task.steps?.signalTimeoutTime)],
     [
       'next attempt',
-      task.snoozed && task.steps?.callingCount ? '' : show.time(task.nextAttemptTime),
+      task.snoozed && (task.steps?.callingCount || task.steps?.signalCount)
+        ? ''
+        : show.time(task.nextAttemptTime),
     ],
     ['ended', show.time(task.endTime)],
     ['schedule', text(task.scheduleId)],

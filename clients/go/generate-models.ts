@@ -118,6 +118,7 @@ export function generateModels(): string {
     }
   }
   for (const name of roots.split(' ')) visit(findMessage(name))
+  visit(internalRoot().lookupEnum('sched.v1.SignalOutcome'))
   const paragraphs = [
     ['// Code generated from the proto files by `npm run generate`. DO NOT EDIT.'],
     ['package schedd'],

@@ -22,7 +22,7 @@ BEHAVIOUR = "(google.api.field_behavior)"
 
 # These messages, and all that they refer to, become dataclasses.
 ROOTS = ["Task", "Schedule", "Queue", "DeadLetter", "Operation", "Explanation", "MatchingTime"]
-ROOTS += ["LogLine", "AwaitedTask", "GroupPolicy", "JobStep"]
+ROOTS += ["LogLine", "AwaitedTask", "GroupPolicy", "JobStep", "SignalOutcome"]
 # These messages become TypedDicts, because callers pass their fields as keyword arguments.
 FILTERS = ["TaskFilter", "ScheduleFilter", "QueueFilter"]
 

@@ -31,6 +31,7 @@ import { retryTask } from './tasks/redrive-task.ts'
 import { finishUncancel, uncancelTask } from './undo/uncancel.ts'
 import { undeleteTask } from './undo/undelete.ts'
 import { blameStep, saveStep } from './steps/save-step.ts'
+import { signalTask } from './steps/signals.ts'
 import { correctScheduleTimes } from './rewind/correct-schedule-times.ts'
 import { correctTaskTimes } from './rewind/correct-task-times.ts'
 import { rewindClock } from './rewind/rewind-clock.ts'
@@ -141,6 +142,8 @@ function applyCommand(state: State, command: Command): Outcome {
       return touchLeases(state, command)
     case 'SaveStep':
       return saveStep(state, command)
+    case 'SignalTask':
+      return signalTask(state, command)
     case 'BlameStep':
       return blameStep(state, command)
     case 'ExpireTasks':

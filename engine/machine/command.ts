@@ -23,7 +23,7 @@ import type {
   SchedulePolicy,
 } from './records/schedule-records.ts'
 import type { OutcomeIn, TaskState } from './records/states.ts'
-import type { StepReport } from './records/step-records.ts'
+import type { SignalSender, StepReport } from './records/step-records.ts'
 
 /** One log entry's content. */
 export interface CommandBatch {
@@ -337,6 +337,15 @@ export interface BlameStep {
   readonly name: string
 }
 
+/** Supplies the result of the step `name`, for which the job waits now or later. */
+export interface SignalTask {
+  readonly type: 'SignalTask'
+  readonly key: string
+  readonly name: string
+  readonly result: Uint8Array
+  readonly sender: SignalSender
+}
+
 /** The leader proposes this to end tasks whose start deadline passed while they waited. */
 export interface ExpireTasks {
   readonly type: 'ExpireTasks'
@@ -598,6 +607,7 @@ export type Command =
   | TouchLeases
   | SaveStep
   | BlameStep
+  | SignalTask
   | ExpireTasks
   | EndWaits
   | RaiseLevel
@@ -653,6 +663,8 @@ export type StepFault =
   | 'NEEDS_NEW_KEY'
   | 'STORED_LATE'
   | 'SUCCEEDED_LATE'
+  | 'NOT_A_SIGNAL'
+  | 'CANNOT_WAIT'
 
 /** Which rule of groups a command would break. */
 export type GroupFault =
@@ -703,6 +715,9 @@ export type Outcome =
       readonly doubtfulTask?: string
       /** The key of the task that holds the dedupe key, if it is returned instead of a new task. */
       readonly existingTask?: string
+      readonly signal?: 'DELIVERED' | 'REPEATED' | 'TOO_LATE'
+      /** The key of a replaced job whose signals do not pass to its successor. */
+      readonly signalledTask?: string
     }
   | {
       readonly ok: false

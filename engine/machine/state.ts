@@ -359,7 +359,7 @@ export function amendLineage(state: State, task: TaskRecord, lineage: Lineage): 
 export function amendSteps(
   state: State,
   task: TaskRecord,
-  change: Partial<Pick<TaskExtra, 'steps' | 'attemptsBefore' | 'agesFromMs'>>,
+  change: Partial<Pick<TaskExtra, 'steps' | 'earlySignals' | 'attemptsBefore' | 'agesFromMs'>>,
 ): void {
   state.tasks.beforeChange(task)
   addExtra(task, change)
@@ -455,7 +455,10 @@ export function addExtra(task: TaskRecord, more: Partial<TaskExtra>): void {
 }
 
 /** Removes one of the task's rarely used fields. Call it inside `changeTask`. */
-export function removeExtra(task: TaskRecord, name: 'cancelMark' | 'snoozeKind' | 'steps'): void {
+export function removeExtra(
+  task: TaskRecord,
+  name: 'cancelMark' | 'snoozeKind' | 'steps' | 'earlySignals',
+): void {
   if (task.extra?.[name] === undefined) return
   const { [name]: _, ...extra } = task.extra
   task.extra = extra
@@ -598,6 +601,7 @@ function mixTask(state: State, task: TaskRecord): void {
   if (family?.before !== undefined) mix(stateHash, family.before.unfinished)
   if (family?.started !== undefined) mix(stateHash, family.started.unfinished)
   if (task.extra?.steps !== undefined) mix(stateHash, task.extra.steps.bytes)
+  if (task.extra?.earlySignals !== undefined) mix(stateHash, task.extra.earlySignals.length)
 }
 
 function mixSchedule(state: State, schedule: ScheduleRecord): void {

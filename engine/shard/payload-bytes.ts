@@ -1,7 +1,13 @@
 // A shard's stored payload bytes by namespace, for quotas. Unflushed changes are not counted.
 //   PAYLOAD-1. The sums always match the records on disk: both are written in one batch.
 
-import { collectedBytes, namespaceOf, type RecordChange, type StoredTaskPart } from '#machine'
+import {
+  collectedBytes,
+  measureEarlyValues,
+  namespaceOf,
+  type RecordChange,
+  type StoredTaskPart,
+} from '#machine'
 import { readPayloadLength } from './codec/spec-parts.ts'
 
 export type NamespaceBytes = readonly (readonly [namespace: string, bytes: number])[]
@@ -16,7 +22,9 @@ export function updatePayloadBytes(
     if (change.type !== 'task') continue
     const { key, stored, record } = change
     const isSameSpec = stored !== undefined && stored.definition === record?.definition
-    const hasSameSteps = stored?.extra?.steps === record?.extra?.steps
+    const hasSameSteps =
+      stored?.extra?.steps === record?.extra?.steps &&
+      stored?.extra?.earlySignals === record?.extra?.earlySignals
     if (isSameSpec && hasSameSteps && stored.extra?.collected === record.extra?.collected) continue
     const was = stored === undefined ? 0 : measurePayload(stored)
     const is = record === undefined ? 0 : measurePayload(record)
@@ -31,6 +39,7 @@ export function measurePayload(task: StoredTaskPart): number {
   return (
     readPayloadLength(task.definition.spec) +
     collectedBytes(task) +
+    measureEarlyValues(task) +
     (task.extra?.steps?.resultBytes ?? 0)
   )
 }

@@ -3,7 +3,7 @@
 
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import type { AttemptRecord, Lease, StepRecord, TaskRecord } from '#machine'
+import type { AttemptRecord, Lease, Signal, StepRecord, TaskRecord } from '#machine'
 import { stepToWire } from './step-output.ts'
 
 interface OpenStep {
@@ -14,7 +14,7 @@ interface OpenStep {
   readonly endedAtMs: number
 }
 
-/** Lists the steps in the order in which they began. */
+/** Lists the steps in the order in which they began, and then the early signals. */
 export function listStepsToWire(task: TaskRecord, isFull: boolean): Output<'JobStep'>[] {
   const byName = new Map(task.extra?.steps?.list.map((step) => [step.name, step]))
   const open = new Map<string, OpenStep>()
@@ -28,11 +28,22 @@ export function listStepsToWire(task: TaskRecord, isFull: boolean): Output<'JobS
     if (!byName.has(step.name)) byName.set(step.name, buildUnstoredStep(step))
   }
   const steps = [...byName.values()].sort((a, b) => a.startedAtMs - b.startedAtMs)
-  return steps.map((step) => {
+  const begun = steps.map((step): Output<'JobStep'> => {
     const wire = stepToWire(step, isFull)
+    const hasTimedOut = step.kind === 'SIGNAL' && step.state === 'COMPLETED' && !step.sender
+    if (hasTimedOut) return { ...wire, state: 'STEP_STATE_TIMED_OUT' }
     const { state, endedAtMs = 0 } = open.get(step.name) ?? {}
     return state ? { ...wire, state: `STEP_STATE_${state}`, endTime: toTimestamp(endedAtMs) } : wire
   })
+  const early = task.extra?.earlySignals ?? []
+  return [...begun, ...early.map((signal) => earlySignalToWire(signal, isFull))]
+}
+
+function earlySignalToWire(signal: Signal, isFull: boolean): Output<'JobStep'> {
+  const { name, result, sender, arrivedAtMs: atMs } = signal
+  const blank = buildUnstoredStep({ name, token: 0, startedAtMs: atMs, endedAtMs: atMs })
+  const wire = stepToWire({ ...blank, kind: 'SIGNAL', result, sender }, isFull)
+  return { ...wire, state: 'STEP_STATE_EARLY' }
 }
 
 /** Lists what the last attempt has left open, and then what the attempt in flight is running. */
@@ -57,7 +68,7 @@ function listReported(
   return output?.steps?.map((step) => ({ ...step, state, token, endedAtMs })) ?? []
 }
 
-function buildUnstoredStep(step: OpenStep): StepRecord {
+function buildUnstoredStep(step: Omit<OpenStep, 'state'>): StepRecord {
   const empty = { result: new Uint8Array(0), error: '', errorType: '', task: '', log: [] }
   return {
     ...step,

@@ -9,13 +9,17 @@ export function summarizeSteps(task: TaskRecord): Output<'StepSummary'> | null {
   if (list === undefined) return null
   const waiting = listWaitingSteps(task)
   const callCount = waiting.filter(({ kind }) => kind === 'CALL').length
+  const signals = waiting.filter(({ kind }) => kind === 'SIGNAL')
   const newest = waiting.at(-1)
   return {
     totalCount: list.length,
-    sleepingCount: waiting.length - callCount,
+    sleepingCount: waiting.length - callCount - signals.length,
     callingCount: callCount,
     lastName: (newest ?? list.at(-1))?.name ?? '',
     sleepEndTime: newest?.kind === 'SLEEP' ? toTimestamp(newest.endedAtMs) : null,
+    signalCount: signals.length,
+    awaitedSignal: signals.at(-1)?.name ?? '',
+    signalTimeoutTime: toTimestamp(signals.at(-1)?.endedAtMs ?? 0),
   }
 }
 
@@ -33,6 +37,7 @@ export function stepToWire(step: StepRecord, isFull: boolean): Output<'JobStep'>
     startTime: toTimestamp(step.startedAtMs),
     endTime: toTimestamp(step.endedAtMs),
     taskId: step.task && idOf(step.task),
+    sender: step.sender?.actor ?? '',
     log: isFull ? step.log.map((line) => logLineToWire(line, 0)) : [],
   }
 }

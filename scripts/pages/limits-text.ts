@@ -64,7 +64,7 @@ than that, the others fail at their timeout.
 | | limit |
 |---|---|
 | Steps of one job | {machine/limits#stepsMax} |
-| Their results together | {machine/limits#stepResultBytesMax} |
+| Their results and signals together | {machine/limits#stepResultBytesMax} |
 | Log lines of a step | {machine/limits#stepLogLinesMax} |
 | Logs of all steps | the newest {machine/limits#stepLogBytesMax} |
 | Depth of calls | {machine/limits#familyDepthMax} |

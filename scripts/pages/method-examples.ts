@@ -83,6 +83,7 @@ const requests: Readonly<Record<string, object | string>> = {
   CompleteTask: { report },
   FailTask: { report, failed: { message: 'no such mailbox', permanent: true } },
   SnoozeTask: { report, snoozed: { delay: '10m' } },
+  SignalTask: { name: 'approval', value: '{"by":"ada"}' },
   SaveStep: { ...report, name: 'charge', result: '"ch_1"' },
   EnqueueStep: { ...report, name: 'thank', task: { target: { worker: { handler: 'receipt' } } } },
   HeartbeatTask: { report },

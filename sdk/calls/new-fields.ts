@@ -16,6 +16,7 @@ const versionOfField: Readonly<Record<string, keyof typeof levelOfVersion>> = {
   only_settled: '0.10.0',
   [previousDay]: '0.10.0',
   [retryingKinds]: '0.11.0',
+  'filter.awaited_signal': '0.11.0',
   skip_compensated: '0.11.0',
 }
 
@@ -47,6 +48,7 @@ interface Request extends SpecHolder {
 export function findNewField(request: Request): string | undefined {
   const { filter, overrides, newIdempotencyKey, onlySettled } = request
   if (filter?.retryingKinds?.length) return retryingKinds
+  if (filter?.awaitedSignal) return 'filter.awaited_signal'
   if (request.skipCompensated) return 'skip_compensated'
   if (hasPreviousDay(request)) return previousDay
   if (onlySettled) return 'only_settled'

@@ -332,6 +332,9 @@ export function stepSummaryOf(wire: MessageOutputs['StepSummary']): StepSummary 
     callingCount: wire.callingCount,
     lastName: wire.lastName,
     sleepEndTime: dateOf(wire.sleepEndTime),
+    signalCount: wire.signalCount,
+    awaitedSignal: wire.awaitedSignal,
+    signalTimeoutTime: dateOf(wire.signalTimeoutTime),
   }
 }
 
@@ -449,6 +452,7 @@ export function jobStepOf(wire: MessageOutputs['JobStep']): JobStep {
     endTime: dateOf(wire.endTime),
     taskId: wire.taskId,
     log: wire.log.map(logLineOf),
+    sender: wire.sender,
   }
 }
 

@@ -643,6 +643,7 @@ export function taskFilterToWire(input: TaskFilterOptions): MessageInputs['TaskF
     includeDescendants: input.includeDescendants ?? false,
     payload: input.payload ? payloadFilterToWire(input.payload) : null,
     retryingKinds: wireEnums('RETRYING_KIND_', input.retryingKinds),
+    awaitedSignal: input.awaitedSignal ?? '',
   }
 }
 

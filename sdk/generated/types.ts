@@ -917,6 +917,11 @@ export interface TaskFilterOptions {
    * its other states are not affected. It is not supported for events.
    */
   readonly retryingKinds?: readonly RetryingKind[]
+  /**
+   * Matches unfinished jobs with a step that waits for the signal of this name. It is not supported
+   * for events.
+   */
+  readonly awaitedSignal?: string
 }
 
 /**
@@ -1894,6 +1899,12 @@ export interface StepSummary {
    * sleep that has lost a race ends, and that is the task's `nextAttemptTime`.
    */
   readonly sleepEndTime?: Date | undefined
+  /** How many of the steps wait for a signal. */
+  readonly signalCount?: number
+  /** The name of the newest of those. */
+  readonly awaitedSignal?: string
+  /** When that wait times out. */
+  readonly signalTimeoutTime?: Date | undefined
 }
 
 /** A task. Lists and writes leave its payload, metadata, headers and result data empty. */
@@ -2210,12 +2221,21 @@ export interface JobStep {
   readonly attemptCount: number
   /** When the step began. */
   readonly startTime: Date | undefined
-  /** When the step ended or last failed. For a sleep, it is when the sleep ends. */
+  /**
+   * When the step ended or last failed. For a sleep, it is when the sleep ends. For a SIGNAL step,
+   * it is the timeout until the signal arrives, and then the time of that arrival, which can
+   * precede `startTime`.
+   */
   readonly endTime: Date | undefined
   /** The id of the task that an ENQUEUE or CALL step has created. */
   readonly taskId: string
   /** The last lines that a RUN step has logged. Only the FULL view has them. */
   readonly log: readonly LogLine[]
+  /**
+   * Who has sent the signal of a SIGNAL step, by the name in the audit log. It is empty if none has
+   * arrived.
+   */
+  readonly sender?: string
 }
 
 /** A copy that runs a finished task again. */
@@ -4165,9 +4185,9 @@ export type RetryingKind =
   | 'BACKOFF'
   /** Its handler or receiver has postponed it. */
   | 'SNOOZED'
-  /** It is a job that sleeps in a step, and waits for no call. */
+  /** It is a job that sleeps in a step, and waits for no call or signal. */
   | 'SLEEPING'
-  /** It is a job that waits in a step for a job that it has called. */
+  /** It is a job that waits in a step for a signal, or for a job that it has called. */
   | 'WAITING'
 
 /** The lifecycle state of a schedule. */
@@ -4357,10 +4377,15 @@ export type StepKind =
   | 'ENQUEUE'
   /** The job creates a child, and waits for its result. */
   | 'CALL'
+  /**
+   * The job waits for a value from SignalTask. In an assignment, a wait that has timed out is
+   * COMPLETED without a result.
+   */
+  | 'SIGNAL'
 
 /** How far a step has come. */
 export type StepState =
-  /** The sleep or the call has not ended. */
+  /** The sleep, the call or the wait for a signal has not ended. */
   | 'WAITING'
   /** The function has failed, and the task's next attempt runs it again. */
   | 'RETRYING'
@@ -4370,16 +4395,20 @@ export type StepState =
   | 'FAILED'
   /**
    * The function is running, as its worker reports within a few seconds. Only GetTaskSteps has this
-   * state and the next two.
+   * state and the later ones.
    */
   | 'RUNNING'
-  /** The function was running when the last attempt timed out. */
+  /**
+   * The function was running when the last attempt timed out, or no signal has arrived in time.
+   */
   | 'TIMED_OUT'
   /**
    * The function was running when the last attempt lost its worker, or was stopped for another
    * reason.
    */
   | 'INTERRUPTED'
+  /** The signal has arrived, and the job has not begun to wait for it. */
+  | 'EARLY'
 
 /** The state of a queue. */
 export type QueueState =

@@ -311,7 +311,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       ...options.labels,
       'schedd/application': name,
       'schedd/revision': revision,
-      'schedd/steps': '1',
+      'schedd/steps': '2',
     }
     const common = withoutUnset<Omit<WorkerSettings<object>, 'handlers'>>({
       ...pick(options, 'onHandlerError'),

@@ -1,7 +1,7 @@
 // The handle of an enqueued job: its result, its progress, and the changes to this one job.
 
 import { monotonicMs } from '../base/clock.ts'
-import type { SchedulerClient } from '../client.ts'
+import type { SchedulerClient, SignalOutcome } from '../client.ts'
 import { SchedulerError } from '../base/errors.ts'
 import type { GroupProgress, LogLine, Task, TaskState, JobStep } from '../generated/types.ts'
 import { retryThroughOutages } from '../calls/call-retry-state.ts'
@@ -9,6 +9,7 @@ import { elsewhere, shape } from '../base/shape.ts'
 import { type Duration, optionalMs } from './durations.ts'
 import { JobFailed } from './job-failed.ts'
 import { type JobStyle, toUpperCaseChoice } from './job-style.ts'
+import { serializeResult, violationsText } from './json-values.ts'
 import { readResult } from './payloads.ts'
 import { runAgain } from './run-again.ts'
 import type { StandardSchema } from './standard-schema.ts'
@@ -20,6 +21,11 @@ export interface ResultOptions {
    */
   readonly timeout?: Duration | undefined
   readonly signal?: AbortSignal
+}
+
+export interface SignalOptions<Value = unknown> {
+  /** The schema of the job's wait. A stored value is never replaced, so check it before sending. */
+  readonly schema?: StandardSchema<Value, unknown> | undefined
 }
 
 export interface JobUpdate {
@@ -39,6 +45,7 @@ export interface HandleOwner {
 }
 
 const checkResultOptions = shape<ResultOptions>({ timeout: elsewhere, signal: elsewhere })
+const checkSignalOptions = shape<SignalOptions>({ schema: elsewhere })
 /** If the cluster does not respond, a wait overruns its timeout by at most this long. */
 const answerMsMax = 2_000
 const callMsMax = 10_000
@@ -126,6 +133,28 @@ export class JobHandle<Result = unknown> {
       if ((error as SchedulerError).code === 'TASK_NOT_FOUND') return false
       throw error
     }
+  }
+
+  /**
+   * Gives a value to the job's `step.waitFor(name)`, even if the job has yet to reach that. The
+   * default value is `true`. The first signal of a name stays, so it is safe to send one again.
+   */
+  async signal<Value = unknown>(
+    name: string,
+    ...given: [value?: NoInfer<Value>, options?: SignalOptions<Value>]
+  ): Promise<SignalOutcome> {
+    // A value that is undefined by mistake, such as a form's missing field, must not approve.
+    const [value, options = {}] = given.length === 0 ? [true] : given
+    checkSignalOptions(options, 'options')
+    const checked = await serializeResult(value, options.schema)
+    if (!checked.ok) {
+      const { violations } = checked
+      const message = `the signal ${name} does not fit: ${violationsText(violations)}`
+      throw new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', violations })
+    }
+    const client = this.#owner.client()
+    this.#checkJob(await client.getTask(this.id))
+    return await client.signalTask(this.id, name, checked.json)
   }
 
   /** Makes the job due now, if it is delayed, sleeps or is waiting for a retry. */

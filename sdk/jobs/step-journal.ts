@@ -5,7 +5,7 @@ import type { MessageOutputs } from '../../proto/index.ts'
 import { InvalidStep } from './step-types.ts'
 
 export type StoredStep = MessageOutputs['JobStep'] & { readonly position: number }
-export type StepKind = 'RUN' | 'SLEEP' | 'ENQUEUE' | 'CALL'
+export type StepKind = 'RUN' | 'SLEEP' | 'ENQUEUE' | 'CALL' | 'SIGNAL'
 
 /** The server has these limits too, but would refuse a step only after its work. */
 const stepsMax = 1_000
@@ -41,6 +41,12 @@ export class StepJournal {
     const isText = typeof given === 'string' && given !== '' && given.isWellFormed()
     if (!isText || Buffer.byteLength(given) > nameBytesMax) {
       throw new InvalidStep(JSON.stringify(given), `its name must have 1 to ${nameBytesMax} bytes`)
+    }
+    if (kind === 'SIGNAL' && this.#uses.has(given)) {
+      throw new InvalidStep(
+        given,
+        'a signal needs a name of its own, which its sender knows; put the round into it',
+      )
     }
     const name = this.#number(given, moment)
     const stored = this.#stored.get(name)

@@ -14,7 +14,7 @@ export interface Ticket {
   readonly turn: number
   /** True if no other step was open then. */
   readonly isAlone: boolean
-  /** True for a sleep or a call. */
+  /** True for a sleep, a call or a wait for a signal. */
   readonly isWait: boolean
   /** The place of its outcome in the order, once it has one. */
   position?: number

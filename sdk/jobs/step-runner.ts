@@ -19,7 +19,7 @@ import { Member, type Planned } from './group.ts'
 import type { JobHandle } from './job-handle.ts'
 import type { Declaration } from './job-options.ts'
 import type { JobContext } from './job-types.ts'
-import { serializeResult, violationsText } from './json-values.ts'
+import { parseAndValidate, serializeResult, violationsText } from './json-values.ts'
 import { applyRetryOn } from './middleware.ts'
 import { readResult } from './payloads.ts'
 import type { AfterJson } from './standard-schema.ts'
@@ -34,6 +34,7 @@ import {
   type StepEnqueueOptions,
   StepFailed,
   type Steps,
+  type WaitForOptions,
 } from './step-types.ts'
 
 interface JobWithSteps {
@@ -120,6 +121,22 @@ export class StepRunner implements Steps {
     })
   }
 
+  waitFor<Value>(given: string, options: WaitForOptions<Value>): Promise<Value | undefined> {
+    return this.#take<Value | undefined>(given, 'SIGNAL', async (name, stored) => {
+      if (options?.timeout === undefined)
+        throw new InvalidStep(name, "it needs a timeout, as in { timeout: '3d' }")
+      if (stored !== undefined) return await readSignal(stored, options)
+      if (!this.#assigned?.acceptsSignalWaits) {
+        throw new Error(
+          'signals need a cluster of 0.11.0 or later, after "schedctl cluster finalize"',
+        )
+      }
+      const timeoutMs = Math.max(0, parseDurationOption(options.timeout, 'timeout'))
+      await this.#store.save({ name, signalTimeout: wireDuration(timeoutMs, 'timeout') })
+      return unsettled
+    })
+  }
+
   call<Result>(given: string, job: Member<Result>): Promise<Result> {
     return this.#take<Result>(given, 'CALL', async (name, stored) => {
       const planned = readPlan(name, job)
@@ -151,7 +168,7 @@ export class StepRunner implements Steps {
       this.#flow.stop(error)
       throw error
     }
-    const isWait = kind === 'SLEEP' || kind === 'CALL'
+    const isWait = kind === 'SLEEP' || kind === 'CALL' || kind === 'SIGNAL'
     const answer = this.#flow.take(isWait, (ticket) => this.#replayOrAct(given, kind, ticket, act))
     // A handler may await this step after another one. Its failure must not end the process first.
     answer.catch(() => {})
@@ -272,6 +289,21 @@ export class StepRunner implements Steps {
     this.#context.lastAttempt = false
     this.#assigned?.renewAttempts()
   }
+}
+
+/** A wait that has timed out is stored without a result. */
+async function readSignal<Value>(
+  { name, result }: StoredStep,
+  { schema }: WaitForOptions<Value>,
+): Promise<Value | undefined> {
+  if (result === '') return undefined
+  const checked = await parseAndValidate(result, schema)
+  if (checked.ok) return checked.value as Value
+  const fix = 'a signal cannot be replaced, so let the schema read it, and redrive the job'
+  throw new InvalidStep(
+    name,
+    `its result does not fit: ${violationsText(checked.violations)}; ${fix}`,
+  )
 }
 
 function readPlan<Result>(name: string, job: Member<Result>): Planned<Result> {

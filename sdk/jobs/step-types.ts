@@ -6,7 +6,7 @@ import type { Duration } from './durations.ts'
 import type { CallOnlyOptions } from './generated-options.ts'
 import type { Member } from './group.ts'
 import type { JobHandle } from './job-handle.ts'
-import type { AfterJson } from './standard-schema.ts'
+import type { AfterJson, StandardSchema } from './standard-schema.ts'
 
 /**
  * Divides a job into named steps, whose outcomes the cluster stores. After a failure, a crash or a
@@ -22,6 +22,12 @@ export interface Steps {
   run<T>(name: string, work: (step: RunningStep) => T): Promise<AfterJson<Awaited<T>>>
   /** Waits for a duration or until a time. The job holds no worker's slot meanwhile. */
   sleep(name: string, until: Duration | Date): Promise<void>
+  /**
+   * Resolves with the value of `handle.signal(name, value)`, even if that came first, or with
+   * undefined after the timeout. The job holds no worker's slot meanwhile. It can wait for each
+   * name only once.
+   */
+  waitFor<Value = unknown>(name: string, options: WaitForOptions<Value>): Promise<Value | undefined>
   /**
    * Runs `job.with(input)` as a child, and resolves with its result. The job holds no worker's slot
    * meanwhile. If the child does not complete, this rejects with {@link StepFailed}.
@@ -47,12 +53,20 @@ function refuseStep(name: string): Promise<never> {
 export const refusedSteps: Steps = {
   run: refuseStep,
   sleep: refuseStep,
+  waitFor: refuseStep,
   call: refuseStep,
   enqueue: refuseStep,
 }
 
 /** The options of `enqueue` that `job.with` does not take. */
 export type StepEnqueueOptions = Pick<CallOnlyOptions, 'id' | 'ifExists' | 'dedupe' | 'orderingKey'>
+
+export interface WaitForOptions<Value = unknown> {
+  /** How long to wait, at most 10 years. */
+  readonly timeout: Duration
+  /** Checks the value and gives it its type. One that does not fit makes the job a dead letter. */
+  readonly schema?: StandardSchema<unknown, Value> | undefined
+}
 
 export interface RunningStep {
   /**

@@ -105,6 +105,7 @@ const taskFields: Fields<TaskFilterOptions> = {
   deadLetterReasons: listOf(text),
   skipReasons: listOf(text),
   retryingKinds: listOf(text),
+  awaitedSignal: text,
   attemptCountMin: whole,
   concurrencyKey: text,
   orderingKey: text,

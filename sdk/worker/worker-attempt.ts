@@ -57,7 +57,12 @@ export interface HandlerTraits {
 
 export type Assigned = Pick<
   MessageOutputs['WorkerAssignment'],
-  'inputForm' | 'mayIgnoreFields' | 'steps' | 'stepScope' | 'acceptsStepSequence'
+  | 'inputForm'
+  | 'mayIgnoreFields'
+  | 'steps'
+  | 'stepScope'
+  | 'acceptsStepSequence'
+  | 'acceptsSignalWaits'
 > & {
   /** Tells the worker that a stored step has made this attempt count as the first. */
   readonly renewAttempts: () => void
@@ -247,11 +252,26 @@ export class WorkerAttempt {
   }
 
   private describeAssigned(): Assigned {
-    const { inputForm, mayIgnoreFields, steps, stepScope, acceptsStepSequence } = this.assignment
+    const {
+      inputForm,
+      mayIgnoreFields,
+      steps,
+      stepScope,
+      acceptsStepSequence,
+      acceptsSignalWaits,
+    } = this.assignment
     const renewAttempts = (): void => {
       this.assignment = { ...this.assignment, lastAttempt: false }
     }
-    return { inputForm, mayIgnoreFields, steps, stepScope, acceptsStepSequence, renewAttempts }
+    return {
+      inputForm,
+      mayIgnoreFields,
+      steps,
+      stepScope,
+      acceptsStepSequence,
+      acceptsSignalWaits,
+      renewAttempts,
+    }
   }
 
   private createContext(send: Reporting['progress']): WorkerContext {

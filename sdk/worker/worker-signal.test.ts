@@ -34,6 +34,7 @@ async function runStopped(
     stepScope: '',
     acceptsRunningSteps: false,
     acceptsStepSequence: false,
+    acceptsSignalWaits: false,
   }
   const attempt = new WorkerAttempt(assignment, new AbortController().signal)
   const reporting = { started() {}, progress: () => true, overdue() {}, failed() {} }

@@ -102,6 +102,13 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
         await schedctl('task steps trial-ada'),
         /open-account +RUN +COMPLETED.* 2 +\{"plan":"trial"\}\ntrial +SLEEP/,
       )
+      assert.match(await schedctl('task list --waits-for approval'), /refund-grace +WAITING/)
+      assert.match(await schedctl('task signal refund-grace approval'), /has got the signal/)
+      assert.match(
+        await schedctl('task wait refund-grace').then(() => schedctl('task result refund-grace')),
+        /refunded/,
+      )
+      await assert.rejects(schedctl('task signal refund-grace other'), { code: 4 })
     },
   )
   demo.kill('SIGINT')

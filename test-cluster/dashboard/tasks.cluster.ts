@@ -151,6 +151,34 @@ test('the overview and the chips count snoozed tasks apart, and select them', as
   await page.getByText('The filter matches 2 snoozed or sleeping tasks.').waitFor()
 })
 
+test('an operator finds a job that waits for a signal, and answers it', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  const { client, page, namespace } = shown
+  const review = job('review', {
+    run: (name: string, { step }) => step.waitFor(name, { timeout: '3d' }),
+  })
+  await using _worker = await application({ name: 'shop', jobs: [review], client }).start({
+    log() {},
+  })
+  for (const name of ['approval', 'callback']) {
+    await review.enqueue(name, { id: `${name}-1` })
+    await client.waitTask(`${name}-1`, { states: ['RETRYING'] })
+  }
+  await page.goto(`/#/${namespace}/tasks?signal=approval`)
+  await page.getByRole('link', { name: /approval-1/ }).waitFor()
+  assert.equal(await page.getByRole('link', { name: /callback-1/ }).count(), 0)
+  await saveScreenshots(page, 'signal-filter')
+  await page.getByRole('link', { name: /approval-1/ }).click()
+  await page.getByText('Waits for the signal "approval", and gives up').waitFor()
+  await page.getByRole('button', { name: 'Send signal' }).click()
+  await page.getByLabel('Value as JSON').fill('{"by":"ada"}')
+  await saveScreenshots(page, 'signal-form')
+  await page.getByRole('button', { name: 'Send', exact: true }).click()
+  await page.getByText('Signal delivered.').waitFor()
+  assert.deepEqual(await review.handle('approval-1').result(), { by: 'ada' })
+})
+
 test('a dead letter that succeeded too late is marked, and a retry asks first', async (t) => {
   const shown = await joinDashboard(t)
   if (shown === undefined) return

@@ -18,21 +18,32 @@ const recipes = manualPages()
   .filter((page) => isRecipe(page) && page === (process.env['PAGE'] ?? page))
   .map((page) => ({ name: basename(page, '.md'), text: readFileSync(join(root, page), 'utf8') }))
 
+const countGoBlocksBefore = (at: number): number =>
+  recipes.slice(0, at).flatMap(({ text }) => parseBlocks(text, 'go')).length
+
 interface Variant {
   readonly language: string
   /** Each variant has its own, so that it cannot pass on what another language has set up. */
   readonly namespace: string
   readonly file: string
-  readonly command: string
+  /** Returns the command that starts the page's program at this position. */
+  readonly command: (at: number) => string
 }
 
 /** Returns the page that a reader of one language follows, with the program in the background. */
 function selectVariant(text: string, { language, namespace, file, command }: Variant): string {
-  assert.equal(parseBlocks(text, language).length, 1, `${namespace} must have one program`)
-  const start = `<!-- background -->\n\`\`\`sh\necho $$ > example.pid; exec ${command}\n\`\`\`\n`
+  assert.equal(
+    parseBlocks(text, language).length,
+    Math.max(1, parseBlocks(text, 'go').length),
+    `${namespace} lacks a program`,
+  )
+  let count = 0
+  const stop = (): string => (count > 0 ? '<!-- run: kill -9 $(<example.pid) -->\n' : '')
+  const start = (): string =>
+    `<!-- background -->\n\`\`\`sh\necho $$ > example.pid; exec ${command(count++)}\n\`\`\`\n`
   const page = text
     .replaceAll(/^```(js|python|go)\n[^]*?^```\n/gm, (block, found) =>
-      found === language ? `<!-- file: ${file} -->\n${block}${start}` : '',
+      found === language ? `${stop()}<!-- file: ${file} -->\n${block}${start()}` : '',
     )
     // Unlike applications, plain clients do not read their namespace from the environment.
     .replace('new SchedulerClient({', `$& namespace: '${namespace}',`)
@@ -55,9 +66,13 @@ test('the recipes work in Node, Python and Go', withColdCache, async (t) => {
 
   const paths = recipes.flatMap(({ name, text }, at) =>
     [
-      { language: 'js', file: 'example.mjs', command: 'node example.mjs' },
-      { language: 'python', file: 'example.py', command: 'python3 example.py' },
-      { language: 'go', file: 'example.go', command: `'${scratch}/recipes' ${at}` },
+      { language: 'js', file: 'example.mjs', command: () => 'node example.mjs' },
+      { language: 'python', file: 'example.py', command: () => 'python3 example.py' },
+      {
+        language: 'go',
+        file: 'example.go',
+        command: (own: number) => `'${scratch}/recipes' ${countGoBlocksBefore(at) + own}`,
+      },
     ].map((program) => {
       const namespace = `${name}-${program.language}`
       const path = join(scratch, `${namespace}.md`)

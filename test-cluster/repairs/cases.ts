@@ -74,6 +74,7 @@ export const excuses = {
   'TaskService/CreateTask': 'It builds the world.',
   'TaskService/CreateGroup': 'It builds the world.',
   'TaskService/AddChildren': 'It builds the world.',
+  'TaskService/SignalTask': 'It changes only steps. test-cluster/steps has its model.',
   'TaskService/SaveStep': 'Only a running attempt calls it. test-cluster/steps has its model.',
   'TaskService/EnqueueStep': 'Only a running attempt calls it. test-cluster/steps has its model.',
   'ScheduleService/CreateSchedule': 'It builds the world.',

@@ -218,8 +218,13 @@ async function workOnGroup({ connect, client }: Made): Promise<void> {
   const step = { ...report, name: 'a' }
   assert.equal(await codeOf(worker.call('EnqueueStep', { ...step, task })), 'PERMISSION_DENIED')
   await worker.call('SaveStep', { ...step, result: '"secret"', log: [{ message: 'secret' }] })
+  const signal = { namespace, taskId: report.taskId, name: 'b', value: '"secret"' }
+  for (const sender of [worker, viewer])
+    assert.equal(await codeOf(sender.call('SignalTask', signal)), 'PERMISSION_DENIED')
+  await editor.call('SignalTask', signal)
+  assert.match((await viewer.getTaskSteps(report.taskId, { namespace }))[1]?.sender ?? '', /key/)
   for (const [reader, count] of [
-    [editor, 2],
+    [editor, 3],
     [viewer, 0],
   ] as const) {
     const steps = JSON.stringify(await reader.getTaskSteps(report.taskId, { namespace }))

@@ -164,7 +164,7 @@ function buildStage(admin: SchedulerClient, namespace: string): Stage {
   }
   return {
     get nowMs() {
-      return performance.now()
+      return Date.now()
     },
     call,
     pass: (seconds) => sleep(seconds * 1_000),

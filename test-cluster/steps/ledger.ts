@@ -19,6 +19,8 @@ export interface PassEvent {
     | 'threw'
     /** The step has answered with `text`, which names the attempt that has run it. */
     | 'saw'
+    /** A wait has ended with the signal `text`, which is empty after a timeout. */
+    | 'got'
     /** A race has had the winner `text`, or a handler has caught the error `text`. */
     | 'chose'
     /** The handler has gone past the instruction, and abandons whatever is still open in it. */
@@ -46,10 +48,19 @@ interface Confirmed {
   /** The first answer of each step, and the token of the pass that got it. */
   readonly answers: Map<string, { readonly text: string; readonly token: number }>
   readonly newestTokens: Map<string, number>
+  /** The signals that their senders were told are delivered, by their job's key and their name. */
+  readonly delivered: Map<string, string>
+  /** What the waits have answered, under the same keys. */
+  readonly received: Map<string, string>
 }
 
 export class StepLedger {
-  confirmed: Confirmed = { answers: new Map(), newestTokens: new Map() }
+  confirmed: Confirmed = {
+    answers: new Map(),
+    newestTokens: new Map(),
+    delivered: new Map(),
+    received: new Map(),
+  }
   /** A call whose child was cancelled gets a new child, and so new keys, when it is redriven. */
   mayReplaceChildren = false
   readonly #report: (violation: string) => void
@@ -83,6 +94,7 @@ export class StepLedger {
   }
 
   rewind(confirmed: Confirmed): void {
+    this.checkSignals()
     this.confirmed = confirmed
     this.#lastWorkers.clear()
   }
@@ -97,7 +109,8 @@ export class StepLedger {
     if (type === 'threw') pass.worked.delete(name)
     if (type === 'threw') this.#thrown.add(`${event.jobKey} ${name}`)
     if (type === 'threw' || type === 'saw' || type === 'left') pass.open.delete(name)
-    if (type === 'saw' || type === 'chose') this.#compareAnswer(event)
+    if (type === 'saw' || type === 'got' || type === 'chose') this.#compareAnswer(event)
+    if (type === 'got') this.confirmed.received.set(`${event.jobKey} ${name}`, event.text)
     if (type === 'left') pass.left.push(`${name}.`)
     if (type === 'end') pass.hasEnded = true
   }
@@ -118,6 +131,15 @@ export class StepLedger {
     }
     for (const [name, { isUndisturbed }] of pass.repeated)
       this.check(!isUndisturbed, `CLIENT-48: ${path} ${name} runs again, but had not failed`)
+  }
+
+  /** Requires each wait to have got the delivered signal, or none. No send may be in flight. */
+  checkSignals(): void {
+    for (const [wait, text] of this.confirmed.received) {
+      const sent = this.confirmed.delivered.get(wait) ?? ''
+      this.check(text === sent, `SIGNAL-1: ${wait} was sent "${sent}", but has got "${text}"`)
+      if (text === '') this.note('a wait that times out')
+    }
   }
 
   /** Counts how often the step's function has begun. */
@@ -183,7 +205,7 @@ export class StepLedger {
 
   #compareAnswer({ type, path, name, jobKey, token, redriveCount, text }: PassEvent): void {
     // A redrive takes failures back, which may change a choice, but never a result.
-    const id = type === 'saw' ? `${jobKey} ${name}` : `${jobKey} ${redriveCount} chose ${name}`
+    const id = type !== 'chose' ? `${jobKey} ${name}` : `${jobKey} ${redriveCount} chose ${name}`
     const first = this.confirmed.answers.get(id)
     if (first === undefined) this.confirmed.answers.set(id, { text, token })
     else {

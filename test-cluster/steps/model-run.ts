@@ -9,6 +9,8 @@ import { ignoreRefusal, Operator, type Pace } from './operator.ts'
 
 const rootCount = 3
 const faultCount = 10
+/** These undo what a sender has been told. All other faults race with signals. */
+const faultsThatTakeBack = ['undo', 'redrive', 'restore']
 const pace: Pace = {
   workMsMax: 2_000,
   sleepsMs: [0, 300, 4_000, 15_000],
@@ -50,19 +52,32 @@ export class ModelRun {
       stalls: true,
     } as const
     await this.#operator.enqueue({ taskId: 'stalling' }, [stalling])
+    await this.#operator.sendSignals()
     this.#startWorker()
     const faults = Object.entries(this.#faults)
     for (let count = 0; count < faultCount; count += 1) {
       await this.#scene.pass(this.#prng.range(0, 4_000) / 1_000)
       const [name, inject] = this.#prng.pick(faults)
       this.#ledger.note(name)
-      await inject()
+      const sending = this.#operator.sendSignals()
+      if (faultsThatTakeBack.includes(name)) await sending
+      await Promise.all([sending, inject()])
     }
     this.#startWorker()
     await this.#operator.heal()
-    // A worker of version 0 would postpone the job, which cannot be told from a fault.
-    for (const worker of this.#workers) if (worker.version === 0) worker.stop()
+    // A worker of an older release would postpone the job, which cannot be told from a fault.
+    for (const worker of this.#workers) if (worker.version <= 0) worker.stop()
     await this.#operator.outwaitBackoff()
+    await this.#deployBetweenSteps()
+  }
+
+  /** Random deploys can all miss this moment, since most jobs are waiting at any time. */
+  async #deployBetweenSteps(): Promise<void> {
+    const run = (name: string) => ({ type: 'run', name, failureCount: 0, workMs: 3_000 }) as const
+    await this.#operator.enqueue({ taskId: 'deployed' }, [run('0'), run('1')])
+    await this.#scene.waitUntil(() => this.#ledger.countWork('deployed', '0') > 0)
+    this.#faults.deploy()
+    await this.#operator.heal()
   }
 
   readonly #faults = {
@@ -82,7 +97,7 @@ export class ModelRun {
     rollback: async (): Promise<void> => {
       for (const worker of this.#workers) worker.stop()
       // The older worker stays beside the newer one, until the next kill or deploy.
-      this.#startWorker(0)
+      this.#startWorker(this.#prng.pick([0, -1]))
       await this.#scene.pass(4)
       this.#startWorker()
     },
@@ -127,6 +142,7 @@ export class ModelRun {
       const confirmed = structuredClone(this.#ledger.confirmed)
       const rewinds = scene.cluster.machines.map(({ disk }) => disk.takeImage())
       await scene.start()
+      await this.#operator.sendSignals()
       await scene.pass(8)
       for (const worker of this.#workers) worker.isDead = true
       // The calls of dead workers must have ended, because the rewound log uses their tokens again.

@@ -41,7 +41,7 @@ export class ModelWorker {
   readonly #stopping = new AbortController()
   readonly #sleepStarts: Map<string, number>
 
-  /** Version 0 stands for an older release, which knows no steps. */
+  /** Version 0 stands for a release that knows no signals, and -1 for one without any steps. */
   constructor(scene: Scene, ledger: StepLedger, version: number, sleepStarts: Map<string, number>) {
     this.#scene = scene
     this.ledger = ledger
@@ -62,7 +62,7 @@ export class ModelWorker {
   }
 
   async #serve(workerId: string): Promise<void> {
-    const labels = this.version === 0 ? {} : { 'schedd/steps': '1' }
+    const labels = this.version < 0 ? {} : { 'schedd/steps': this.version === 0 ? '1' : '2' }
     while (!this.#stopping.signal.aborted) {
       const leased = await this.#call('LeaseTasks', { ...poll, workerId, labels }).catch(ignore)
       for (const assignment of leased?.assignments ?? [])
@@ -74,8 +74,11 @@ export class ModelWorker {
     const attempt = new WorkerAttempt(assignment, this.#stopping.signal)
     const { taskId, leaseToken } = attempt
     const report = { taskId, leaseToken }
-    if (this.version === 0) {
-      this.ledger.check(!assignment.task?.steps, `STEP-6: an older worker has got ${taskId}`)
+    if (this.version <= 0) {
+      const isKnown = assignment.steps.every(
+        ({ kind }) => this.version === 0 && kind !== 'STEP_KIND_SIGNAL',
+      )
+      this.ledger.check(isKnown, `STEP-6: an older worker has got ${taskId}`)
       await this.#call('SnoozeTask', { report, snoozed: { delay: { seconds: 1 } } })
       return
     }

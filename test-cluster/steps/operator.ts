@@ -10,12 +10,14 @@ import type { StepLedger } from './ledger.ts'
 import {
   computeResult,
   drawProgram,
+  endlessMs,
   listEnqueues,
   type Program,
   type ProgramInput,
   type Setting,
   takenId,
 } from './programs.ts'
+import { SignalSender } from './signal-sender.ts'
 
 type Task = MessageOutputs['Task']
 
@@ -48,6 +50,7 @@ export class Operator {
   readonly #prng: Prng
   readonly #ledger: StepLedger
   readonly #pace: Pace
+  readonly #sender: SignalSender
   #lastEdit = ''
   /** Each new key makes broken steps fail again, so the jobs end only once these are used up. */
   #newKeysLeft = 2
@@ -57,6 +60,7 @@ export class Operator {
     this.#prng = prng
     this.#ledger = ledger
     this.#pace = pace
+    this.#sender = new SignalSender(stage, prng, ledger)
   }
 
   async enqueueRoots(count: number): Promise<void> {
@@ -85,6 +89,13 @@ export class Operator {
     return value
   }
 
+  /** Sends some signals to all jobs, or to one. */
+  async sendSignals(taskId?: string): Promise<void> {
+    const tasks = await this.listTasks('VIEW_FULL')
+    const chosen = tasks.filter((task) => task.taskId === (taskId ?? task.taskId))
+    await Promise.all(chosen.map((task) => this.#sender.sendSome(task, readInput(task).program)))
+  }
+
   async redriveQueue(): Promise<void> {
     const before = await this.listTasks()
     const completed = before.filter(({ state }) => state === 'TASK_STATE_COMPLETED')
@@ -108,6 +119,7 @@ export class Operator {
     const { lookEverySeconds, healSecondsMax } = this.#pace
     const lastMs = this.#stage.nowMs + healSecondsMax * 1_000
     for (let quietCount = 0; ; await this.#stage.pass(lookEverySeconds)) {
+      await this.sendSignals()
       const tasks = await this.listTasks()
       const dead = tasks.filter((task) => isDead(task) && !task.parent)
       const open = [...dead, ...tasks.filter(({ endTime }) => endTime === null)]
@@ -133,6 +145,7 @@ export class Operator {
       [run('0.a0', 1)],
       [nap('0.b0'), run('0.b1')],
       [{ type: 'call', name: '0.c0', program: [nap('0'), nap('1')] }, run('0.c1')],
+      [{ type: 'signal', name: '0.d0', ms: endlessMs }, run('0.d1')],
     ]
     const day = { seconds: 86_400 }
     await this.enqueue(
@@ -140,13 +153,16 @@ export class Operator {
       [{ type: 'parallel', name: '0', tool: this.#prng.range(0, 6), branches }],
     )
     const count = (name: string): number => this.#ledger.countWork(taskId, name)
-    const lastMs = this.#stage.nowMs + 60_000
+    const lastMs = this.#stage.nowMs + 120_000
     for (let isIdle = false; !isIdle; await this.#stage.pass(this.#pace.lookEverySeconds)) {
       assert.ok(
         this.#stage.nowMs < lastMs,
         'STEP-15: a backoff holds up the neighbours of its step',
       )
-      const haveRun = count('0.b1') > 0 && count('0.c1') > 0
+      // The signal comes last, so that nothing else can wake the job for it.
+      const areOthersDone = count('0.b1') > 0 && count('0.c1') > 0
+      if (areOthersDone) await this.sendSignals(taskId)
+      const haveRun = areOthersDone && count('0.d1') > 0
       const { task } = await this.#stage.call('GetTask', { taskId })
       isIdle = haveRun && !task?.inFlightAttempt
     }
@@ -190,6 +206,7 @@ export class Operator {
   }
 
   #checkEnds(tasks: readonly Task[]): void {
+    this.#ledger.checkSignals()
     const byPath = Map.groupBy(tasks, (task) => readInput(task).path)
     for (const task of tasks) {
       const { program, value, path } = readInput(task)

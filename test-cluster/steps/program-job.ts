@@ -111,6 +111,12 @@ export class ProgramRun {
           step.sleep(name, one.ms),
         )
         return value
+      case 'signal': {
+        const schema = unchecked<{ by: string }>()
+        const answer = await step.waitFor(name, { timeout: one.ms, schema })
+        this.#report('got', name, answer?.by ?? '')
+        return value
+      }
       case 'call':
       case 'enqueue': {
         const path = `${this.#path}${one.type === 'call' ? '/' : '+'}${name}`

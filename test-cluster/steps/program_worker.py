@@ -7,6 +7,7 @@ import asyncio
 import concurrent.futures
 import contextlib
 import contextvars
+import dataclasses
 import hashlib
 import json
 import logging
@@ -26,6 +27,11 @@ app = App("model")
 
 class Declined(NonRetryableError):
     pass
+
+
+@dataclasses.dataclass
+class Approval:
+    by: str
 
 
 def mix(*parts: str) -> str:
@@ -106,6 +112,9 @@ class BlockingPass(Pass):
         branches = [partial(self.interpret, branch, value) for branch in one.get("branches", [])]
         if kind == "sleep":
             step.sleep(name, f"{one['ms']}ms")
+        elif kind == "signal":
+            approval = step.wait_for(name, Approval, timeout=f"{one['ms']}ms")
+            self.report("got", name, approval.by if approval else "")
         elif kind == "call":
             return step.call(name, self.prepare(one, value))
         elif kind == "enqueue":
@@ -163,6 +172,9 @@ class AsyncPass(Pass):
         branches = [self.interpret(branch, value) for branch in one.get("branches", [])]
         if kind == "sleep":
             await step.asleep(name, f"{one['ms']}ms")
+        elif kind == "signal":
+            approval = await step.await_for(name, Approval, timeout=f"{one['ms']}ms")
+            self.report("got", name, approval.by if approval else "")
         elif kind == "call":
             return await step.acall(name, self.prepare(one, value))
         elif kind == "enqueue":

@@ -24,6 +24,8 @@ export type Instruction = { readonly name: string } & (
   | { readonly type: 'broken' | 'unstorable' }
   | { readonly type: 'doomed'; readonly doom: Doom }
   | { readonly type: 'sleep'; readonly ms: number }
+  /** Waits for the signal of its name, with a timeout of `ms`. */
+  | { readonly type: 'signal'; readonly ms: number }
   | { readonly type: 'call' | 'enqueue'; readonly program: Program }
   /** `tool` selects among the language's ways to wait for all branches. */
   | { readonly type: 'parallel'; readonly tool: number; readonly branches: readonly Program[] }
@@ -38,6 +40,9 @@ export type Doom = (typeof dooms)[number]
 
 /** A task has this id before any program runs. */
 export const takenId = 'doomed-id'
+
+/** No run of the model lasts this long, so only its signal ends a wait with this timeout. */
+export const endlessMs = 86_400_000
 
 export interface ProgramInput {
   readonly program: Program
@@ -57,7 +62,7 @@ export interface Setting {
   readonly sleepsMs: readonly number[]
 }
 
-const leaves = ['run', 'run', 'sleep', 'loop'] as const
+const leaves = ['run', 'run', 'sleep', 'signal', 'loop'] as const
 const inner = ['call', 'call', 'enqueue', 'parallel', 'parallel', 'race', 'catch', 'catch'] as const
 const breaks = ['broken', 'broken', 'unstorable'] as const
 
@@ -86,6 +91,8 @@ function drawInstructions(
       return [{ type, name: `${name}-unstorable` }]
     case 'sleep':
       return [{ type, name, ms: prng.pick(setting.sleepsMs) }]
+    case 'signal':
+      return [{ type, name, ms: prng.pick([...setting.sleepsMs, endlessMs, endlessMs]) }]
     case 'loop':
       return drawLoop(prng, setting, name)
     case 'call':
@@ -184,5 +191,14 @@ export function listEnqueues(program: Program): string[] {
     if (one.type === 'parallel') return one.branches.flatMap(listEnqueues)
     if (one.type === 'catch') return listEnqueues(one.fallback)
     return one.type === 'enqueue' ? [one.name] : []
+  })
+}
+
+/** Lists the waits for signals of one job, without those of the jobs that it creates. */
+export function listSignalWaits(program: Program): (Instruction & { type: 'signal' })[] {
+  return program.flatMap((one) => {
+    if ('branches' in one) return one.branches.flatMap(listSignalWaits)
+    if (one.type === 'catch') return listSignalWaits([...one.body, ...one.fallback])
+    return one.type === 'signal' ? [one] : []
   })
 }

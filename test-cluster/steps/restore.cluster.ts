@@ -17,7 +17,8 @@ test('after a restore into more shards, only the later steps repeat, under their
   const main = job('main', {
     async run(_: void, { step }) {
       await step.run('before', keep)
-      await step.sleep('wait', '1d')
+      await step.waitFor('lost', { timeout: '1d' })
+      await step.waitFor('kept', { timeout: '1d' })
       await step.run('after', keep)
       await step.call('call', part.with())
       return (await step.enqueue('enqueue', part.with())).id
@@ -26,13 +27,14 @@ test('after a restore into more shards, only the later steps repeat, under their
   const app = application({ name: 'shop', jobs: [main, part], client })
   const finish = async (at: SchedulerClient): Promise<string[]> => {
     assert.equal((await at.queues.stats('default')).snoozedCount, 1)
-    await at.runTask('main')
+    assert.equal(await main.handle('main').signal('lost'), 'DELIVERED')
     await part.handle(await main.handle('main').result()).result()
     return keys.splice(0)
   }
   await using worker = await app.start({ log() {} })
   await main.enqueue(undefined, { id: 'main' })
-  await eventually('it sleeps', async () => (await client.getTask('main')).snoozed || 'not yet')
+  await eventually('it waits', async () => (await client.getTask('main')).snoozed || 'not yet')
+  await main.handle('main').signal('kept')
   const { operation } = await client.call('CreateBackup', {})
   assert.equal(await awaitOperation(client, operation?.operationId), '')
   const [, ...later] = await finish(client)
@@ -44,6 +46,7 @@ test('after a restore into more shards, only the later steps repeat, under their
   const args = ['-d', location, '-c', restored.process(1).configPath]
   const { code, text } = await schedctl(t, 'backup', 'restore', ...args)
   assert.equal(code, 0, text)
+  assert.match(text, /signals: +later ones are lost, so send them again; 1 jobs wait/)
   await restored.start()
   const again = clientFor(t, restored, { deadlineMs: 60_000 })
   app.use(again)

@@ -86,7 +86,7 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
     : counted
 }
 
-const stepNoteCodes = /^(?:CALLER_|MAY_HAVE_COMPENSATED|FAILURE_STAYS)/
+const stepNoteCodes = /^(?:CALLER_|MAY_HAVE_COMPENSATED|FAILURE_STAYS|SIGNALS_)/
 
 /**
  * Asks a dry run what a retry means for jobs with steps. Its count is no bound, because the form

@@ -46,7 +46,7 @@ import { planStateChips, taskStates } from '../tasks/state-chips.ts'
 import { NewTask } from './new-task.ts'
 
 const waitingStates = ['PENDING', 'READY', 'RETRYING']
-const searches = ['id', 'queue', 'schedule', 'target', 'labels', 'error'] as const
+const searches = ['id', 'queue', 'schedule', 'target', 'labels', 'error', 'signal'] as const
 
 export function Tasks(props: PageProps): ComponentChildren {
   const { route, session } = props

@@ -20,6 +20,7 @@ const labels = {
   target: 'Host or handler',
   labels: 'Labels: team=mail',
   error: 'Error contains',
+  signal: 'Waits for signal',
   payload: 'Payload contains',
   field: 'Payload field: user.id=7',
 } as const

@@ -63,7 +63,8 @@ function describeState(
 }
 
 function renderStep(route: Route, step: JobStep): ComponentChildren {
-  const { kind, state, taskId, result, log = [] } = step
+  const { kind, state, taskId, result, sender, log = [] } = step
+  const hasEndTime = kind === 'STEP_KIND_SLEEP' || (kind === 'STEP_KIND_SIGNAL' && !sender)
   return h(
     'div',
     { class: 'exchange' },
@@ -72,7 +73,9 @@ function renderStep(route: Route, step: JobStep): ComponentChildren {
       null,
       details([
         ['Kind', formatEnum(kind, 'STEP_KIND')],
-        ['Until', kind === 'STEP_KIND_SLEEP' ? absoluteTime(step.endTime) : undefined],
+        ['Until', hasEndTime ? absoluteTime(step.endTime) : undefined],
+        ['Sent by', sender],
+        ['Arrived', sender && absoluteTime(step.endTime)],
         ['Task', taskId && resourceLink(route, 'tasks', taskId)],
         ['Attempts', step.attemptCount],
         [

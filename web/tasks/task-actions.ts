@@ -21,6 +21,7 @@ import {
   buildCommandWithPayload,
 } from '../form-input.ts'
 import { buildPolicyChange, policyFields, readPolicyOptions } from './policy-fields.ts'
+import { signalForm } from './signal-form.ts'
 import { detectContentType } from './work-settings.ts'
 
 interface ActionsProps extends PageProps {
@@ -88,7 +89,11 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
         task.snoozed && task.steps?.sleepingCount ? 'End the sleep' : 'Run now',
         'The task is due now.',
       )
+  const awaitsSignal = Boolean(task.steps?.signalCount) && (!task.endTime || state === 'failed')
+  // Such a job would only replay its steps, and wait again.
+  const isRunFutile = awaitsSignal && task.snoozed && !task.steps?.sleepingCount
   return [
+    awaitsSignal && opener('Send signal', () => setForm(signalForm(task))),
     task.endReason === 'END_REASON_WAIT_TIMEOUT' &&
       h(Action, action('retry', 'Wait again', 'The task has a new deadline.')),
     state === 'failed' &&
@@ -107,7 +112,7 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
       ],
     isBehindOthers
       ? h(Action, { ...runNow, question: runQuestion(task) })
-      : isWaiting && h(Action, { ...runNow, isMain: true }),
+      : isWaiting && !isRunFutile && h(Action, { ...runNow, isMain: true }),
     isWaiting && opener('Reschedule', () => setForm(rescheduleForm(task))),
     (isWaiting || state === 'ready') && opener('Edit', () => setForm(editForm(task, queues))),
     state === 'completed' &&

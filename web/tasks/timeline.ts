@@ -111,7 +111,7 @@ function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[
   } else if (task.snoozed && task.steps?.sleepEndTime) {
     const untilMs = Math.max(nowMs, parseTimeMs(task.steps.sleepEndTime))
     wait(untilMs, parseTimeMs(task.steps.sleepEndTime))
-  } else if (task.snoozed && task.steps?.callingCount) {
+  } else if (task.snoozed && (task.steps?.callingCount || task.steps?.signalCount)) {
     wait(nowMs, nowMs)
   } else if (nextAttemptTime !== undefined) {
     wait(Math.max(nowMs, parseTimeMs(nextAttemptTime)), parseTimeMs(nextAttemptTime))

@@ -74,7 +74,14 @@ function explainTaskState(task: Task, explanations: readonly Explanation[]): Ver
     }
     case 'waiting': {
       const jobs = plural(task.steps?.callingCount ?? 0, 'job')
-      const headline = `Waits for ${jobs} that it has called.`
+      const { awaitedSignal, signalTimeoutTime } = task.steps ?? {}
+      const headline = awaitedSignal
+        ? [
+            `Waits for the signal "${awaitedSignal}", and gives up `,
+            relativeTime(signalTimeoutTime),
+            '.',
+          ]
+        : `Waits for ${jobs} that it has called.`
       return { tone: isPaused ? 'warn' : 'busy', headline, reasons }
     }
     case 'sleeping':
@@ -121,9 +128,16 @@ function explainTaskState(task: Task, explanations: readonly Explanation[]): Ver
  * race, so the handler will run when they end, but only to sleep on.
  */
 function describeLastSleep(task: Task): ComponentChildren {
-  const { sleepingCount = 0, callingCount = 0, lastName, sleepEndTime } = task.steps ?? {}
+  const {
+    sleepingCount = 0,
+    callingCount = 0,
+    signalCount = 0,
+    lastName,
+    sleepEndTime,
+  } = task.steps ?? {}
   const isWaiting = /^(?:sleeping|waiting)$/.test(nameTaskState(task))
-  if (!isWaiting || !sleepEndTime || sleepingCount + callingCount < 2) return undefined
+  if (!isWaiting || !sleepEndTime || sleepingCount + callingCount + signalCount < 2)
+    return undefined
   return [`Is sleeping in its step "${lastName}", which ends `, relativeTime(sleepEndTime), '.']
 }
 

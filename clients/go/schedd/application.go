@@ -191,7 +191,7 @@ func (a *Application) buildLabels(revision string) map[string]string {
 	labels := map[string]string{}
 	maps.Copy(labels, a.Worker.Labels)
 	labels["schedd/application"], labels["schedd/revision"] = a.Name, revision
-	labels["schedd/steps"] = "1"
+	labels["schedd/steps"] = "2"
 	if version := cmp.Or(a.Version, os.Getenv("SCHEDD_APP_VERSION"), findBuildCommit()); version != "" {
 		labels["schedd/version"] = version
 	}

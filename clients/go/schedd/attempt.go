@@ -46,6 +46,7 @@ type assignment struct {
 	StepScope           string
 	AcceptsRunningSteps bool
 	AcceptsStepSequence bool
+	AcceptsSignalWaits  bool
 }
 
 // attempt runs one handler, keeps its lease alive and reports its outcome.
@@ -99,6 +100,7 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			steps: &steps{
 				scope: leased.StepScope, assigned: leased.Steps, refusal: noStepsHere,
 				acceptsSequence: leased.AcceptsStepSequence,
+				acceptsSignals:  leased.AcceptsSignalWaits,
 			},
 		},
 	}

@@ -1,4 +1,4 @@
-// This file has the four kinds of steps. step_flow.go has what they share.
+// This file has the kinds of steps, other than signals. step_flow.go has what they share.
 
 package schedd
 

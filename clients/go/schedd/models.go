@@ -866,6 +866,12 @@ type StepSummary struct {
 	// When that step ends, if it is a sleep. The handler may run before then, for example when a
 	// sleep that has lost a race ends, and that is the task's `next_attempt_time`.
 	SleepEndTime time.Time
+	// How many of the steps wait for a signal.
+	SignalCount int
+	// The name of the newest of those.
+	AwaitedSignal string
+	// When that wait times out.
+	SignalTimeoutTime time.Time
 }
 
 // Attempt is the record of one try to run a task.
@@ -1622,6 +1628,9 @@ type TaskFilter struct {
 	// Of the RETRYING tasks, matches only those of these kinds. States must include RETRYING, and
 	// its other states are not affected. It is not supported for events.
 	RetryingKinds []RetryingKind
+	// Matches unfinished jobs with a step that waits for the signal of this name. It is not
+	// supported for events.
+	AwaitedSignal string
 }
 
 // TimeRange is a range of time, half open.
@@ -1651,9 +1660,9 @@ const (
 	RetryingKindBackoff RetryingKind = "RETRYING_KIND_BACKOFF"
 	// Its handler or receiver has postponed it.
 	RetryingKindSnoozed RetryingKind = "RETRYING_KIND_SNOOZED"
-	// It is a job that sleeps in a step, and waits for no call.
+	// It is a job that sleeps in a step, and waits for no call or signal.
 	RetryingKindSleeping RetryingKind = "RETRYING_KIND_SLEEPING"
-	// It is a job that waits in a step for a job that it has called.
+	// It is a job that waits in a step for a signal, or for a job that it has called.
 	RetryingKindWaiting RetryingKind = "RETRYING_KIND_WAITING"
 )
 
@@ -1925,12 +1934,17 @@ type JobStep struct {
 	AttemptCount int
 	// When the step began.
 	StartTime time.Time
-	// When the step ended or last failed. For a sleep, it is when the sleep ends.
+	// When the step ended or last failed. For a sleep, it is when the sleep ends. For a SIGNAL
+	// step, it is the timeout until the signal arrives, and then the time of that arrival, which
+	// can precede StartTime.
 	EndTime time.Time
 	// The id of the task that an ENQUEUE or CALL step has created.
 	TaskID string `api:"taskId"`
 	// The last lines that a RUN step has logged. Only the FULL view has them.
 	Log []LogLine
+	// Who has sent the signal of a SIGNAL step, by the name in the audit log. It is empty if none
+	// has arrived.
+	Sender string
 }
 
 // StepKind says what a step does. Empty: not set.
@@ -1945,13 +1959,16 @@ const (
 	StepKindEnqueue StepKind = "STEP_KIND_ENQUEUE"
 	// The job creates a child, and waits for its result.
 	StepKindCall StepKind = "STEP_KIND_CALL"
+	// The job waits for a value from SignalTask. In an assignment, a wait that has timed out is
+	// COMPLETED without a result.
+	StepKindSignal StepKind = "STEP_KIND_SIGNAL"
 )
 
 // StepState says how far a step has come. Empty: not set.
 type StepState string
 
 const (
-	// The sleep or the call has not ended.
+	// The sleep, the call or the wait for a signal has not ended.
 	StepStateWaiting StepState = "STEP_STATE_WAITING"
 	// The function has failed, and the task's next attempt runs it again.
 	StepStateRetrying StepState = "STEP_STATE_RETRYING"
@@ -1960,13 +1977,27 @@ const (
 	// The step has failed for good. The handler gets its error, and may catch it.
 	StepStateFailed StepState = "STEP_STATE_FAILED"
 	// The function is running, as its worker reports within a few seconds. Only GetTaskSteps has
-	// this state and the next two.
+	// this state and the later ones.
 	StepStateRunning StepState = "STEP_STATE_RUNNING"
-	// The function was running when the last attempt timed out.
+	// The function was running when the last attempt timed out, or no signal has arrived in time.
 	StepStateTimedOut StepState = "STEP_STATE_TIMED_OUT"
 	// The function was running when the last attempt lost its worker, or was stopped for another
 	// reason.
 	StepStateInterrupted StepState = "STEP_STATE_INTERRUPTED"
+	// The signal has arrived, and the job has not begun to wait for it.
+	StepStateEarly StepState = "STEP_STATE_EARLY"
+)
+
+// SignalOutcome says what has become of a signal. Empty: not set.
+type SignalOutcome string
+
+const (
+	// The value is stored as the result of the wait, even if the job has yet to reach that.
+	SignalOutcomeDelivered SignalOutcome = "SIGNAL_OUTCOME_DELIVERED"
+	// The job already has a signal of this name, whose value stays.
+	SignalOutcomeRepeated SignalOutcome = "SIGNAL_OUTCOME_REPEATED"
+	// The wait has timed out, or the job has ended other than as a dead letter. Nothing was stored.
+	SignalOutcomeTooLate SignalOutcome = "SIGNAL_OUTCOME_TOO_LATE"
 )
 
 // scheduleFields are all that an update can change.

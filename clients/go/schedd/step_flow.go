@@ -42,6 +42,7 @@ type steps struct {
 	grace time.Duration
 	// acceptsSequence is false for a cluster before 0.11.0. Each outcome then holds storing while it is sent.
 	acceptsSequence bool
+	acceptsSignals  bool
 	storing         sync.Mutex
 
 	mutex     sync.Mutex
@@ -100,7 +101,7 @@ func (j *Job) takeStep(ctx context.Context, given string, kind StepKind, act ste
 	if s.refusal == noStepsHere {
 		return newStepError(given, invalidStepType, s.refusal)
 	}
-	t := &ticket{isWait: kind == StepKindSleep || kind == StepKindCall, wake: make(chan struct{}, 1)}
+	t := &ticket{isWait: kind == StepKindSleep || kind == StepKindCall || kind == StepKindSignal, wake: make(chan struct{}, 1)}
 	t.branch, t.goroutine = s.locate(ctx)
 	mayBegin := s.begin(t)
 	defer s.close()

@@ -31,6 +31,9 @@ func (s *steps) claim(name string, kind StepKind, t *ticket) (_ string, stored J
 			s.positions[step.Name] = at
 		}
 	}
+	if kind == StepKindSignal && s.uses[name].count > 0 {
+		return name, stored, newStepError(name, invalidStepType, "a signal needs a name of its own, which its sender knows; put the round into it")
+	}
 	for {
 		before := s.uses[name]
 		s.uses[name] = nameUse{before.count + 1, t}

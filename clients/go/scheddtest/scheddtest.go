@@ -162,6 +162,19 @@ func (c *Cluster) AdvanceTo(to time.Time) {
 	c.call(http.MethodPost, "/v1/testing/clock:advance", body, &struct{}{})
 }
 
+// AdvanceToTimeout runs what is due, and then advances to the timeout of the job's newest wait for a
+// signal. The test fails if the job waits for none.
+func (c *Cluster) AdvanceToTimeout(id string) {
+	c.t.Helper()
+	c.Advance(0)
+	task, err := c.Client.Tasks.Get(c.t.Context(), id)
+	c.check(err)
+	if task.Steps == nil || task.Steps.SignalCount == 0 || !task.EndTime.IsZero() {
+		c.t.Fatalf("scheddtest: the job %s waits for no signal: it is %s", id, task.State)
+	}
+	c.AdvanceTo(task.Steps.SignalTimeoutTime)
+}
+
 func (c *Cluster) call(method, path string, body []byte, answer any) {
 	c.t.Helper()
 	request, err := http.NewRequestWithContext(c.t.Context(), method, c.URL+path, bytes.NewReader(body))

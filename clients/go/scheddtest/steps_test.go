@@ -4,7 +4,10 @@ package scheddtest_test
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,4 +44,46 @@ func TestFortnight(t *testing.T) {
 	cluster.Advance(14 * day)
 	expect(t, must(handle.Result(t.Context())), "14")
 	t.Log("the fortnight took", time.Since(began))
+}
+
+type approval struct{ By string }
+
+func (a approval) Validate() error {
+	if a.By == "" {
+		return errors.New("it names nobody")
+	}
+	return nil
+}
+
+func expectError(t *testing.T, err error, part string) {
+	t.Helper()
+	if !strings.Contains(fmt.Sprint(err), part) {
+		t.Fatalf("got %v, want an error with %q", err, part)
+	}
+}
+
+func TestSignals(t *testing.T) {
+	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
+		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
+	}
+	cluster, app := scheddtest.Start(t, "--attempt-wait", "1m"), &schedd.Application{Name: "reviews"}
+	ctx, review := t.Context(), schedd.Define[none, string]("review")
+	review.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (string, error) {
+		// The second round is a mistake, which only a timeout leads to.
+		for {
+			if answer, arrived, err := schedd.WaitFor[approval](ctx, job, "approval", 3*day); arrived || err != nil {
+				return answer.By, err
+			}
+		}
+	})
+	cluster.Work(app)
+	approved, ignored := must(review.Enqueue(ctx, app.Client, none{})), must(review.Enqueue(ctx, app.Client, none{}))
+	expectError(t, errorOf(approved.Signal(ctx, "approval", approval{})), "names nobody")
+	expectError(t, errorOf(approved.Signal(ctx, "approval", (*approval)(nil))), "value")
+	expect(t, must(approved.Signal(ctx, "approval", approval{"ada"})) == schedd.SignalOutcomeDelivered, "true")
+	expect(t, must(approved.Signal(ctx, "approval", approval{"bob"})) == schedd.SignalOutcomeRepeated, "true")
+	catchUp(t, cluster, func() bool { return must(app.Client.Tasks.Get(ctx, ignored.ID)).Snoozed })
+	cluster.AdvanceToTimeout(ignored.ID)
+	expect(t, must(approved.Result(ctx)), "ada")
+	expectError(t, errorOf(ignored.Result(ctx)), "a signal needs a name of its own")
 }

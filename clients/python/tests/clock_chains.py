@@ -59,6 +59,27 @@ class ChainsTest(unittest.TestCase):
         self.cluster.advance(days=14)
         self.assertEqual(handle.result(WAIT), ".py 14")
 
+    def test_a_signal_keeps_its_type_and_a_test_can_skip_to_its_timeout(self) -> None:
+        @self.app.job
+        def review() -> str:
+            # The second round is a mistake, which only a timeout leads to.
+            while (upload := step.wait_for("upload", Upload, timeout="3d")) is None:
+                pass
+            return upload.file.suffix
+
+        self.cluster.run(self.app)
+        answered, ignored = review.enqueue(), review.enqueue()
+        for value, value_type in ((None, None), (object(), None), ("text", Upload)):
+            with self.assertRaisesRegex(SchedulerError, "value"):
+                answered.signal("upload", value, value_type)
+        self.assertEqual(answered.signal("upload", Upload(Path(__file__))), "DELIVERED")
+        self.assertEqual(answered.signal("upload", {"file": ["other"]}), "REPEATED")
+        self.cluster.advance_to_timeout(ignored.id)
+        self.assertEqual(answered.result(WAIT), ".py")
+        self.assertEqual(ignored.signal("upload"), "TOO_LATE")
+        with self.assertRaisesRegex(JobFailed, "a signal needs a name of its own"):
+            ignored.result(WAIT)
+
     def test_a_whole_chain_takes_a_start_time_and_a_priority(self) -> None:
         runs = []
 

@@ -36,6 +36,9 @@ export class EventService {
     if (filter.retryingKinds) {
       v.add('task_filter.retrying_kinds', 'is not for events; list the tasks instead')
     }
+    if (filter.awaitedSignal) {
+      v.add('task_filter.awaited_signal', 'is not for events; list the tasks instead')
+    }
     checkTypes(v, request.types)
     const positions = readToken(v, 'resume_token', request.resumeToken)
     v.check()

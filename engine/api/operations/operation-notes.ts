@@ -24,6 +24,7 @@ const texts = {
     'took steps after a failure and may have compensated, which a redrive does not undo; ' +
     '"dlq redrive --new-key" starts a job afresh, and --skip-compensated leaves these out',
   FAILURE_STAYS: 'threw another error after catching a failed step, which is therefore not retried',
+  SIGNALS_DROPPED: 'start afresh without the signals that they had got; send those again',
   REDRIVEN:
     'redriven in a group, chain or schedule, or at a step, instead of copied, under the same key',
   RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",

@@ -248,6 +248,7 @@ const methodTable = {
   'TaskService/GetTaskResult': ['read', editor],
   'TaskService/SaveStep': ['taskChange', worker],
   'TaskService/EnqueueStep': ['taskChange', editor],
+  'TaskService/SignalTask': ['taskChange', editor],
   'TaskService/GetTaskSteps': ['read', viewer],
   'TaskService/GetTaskLog': ['read', editor],
   'TaskService/ExplainTask': ['read', viewer],

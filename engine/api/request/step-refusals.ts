@@ -10,7 +10,7 @@ const sentences: Readonly<Record<StepFault, string>> = {
     'cannot both have steps and run at most once; put the part that must not repeat into an ' +
     'at-most-once job, and call that',
   ORDERED:
-    'has an ordering key, which a sleep or a call would hold up; enqueue a job without one instead',
+    'has an ordering key, which a waiting step would hold up; enqueue a job without one instead',
   OTHER_KIND: 'has a step of another kind under this name; give the new step a name of its own',
   TOO_MANY_STEPS: `has ${limits.stepsMax} steps, which is the limit; enqueue a job for the rest`,
   RESULTS_TOO_LARGE:
@@ -20,6 +20,10 @@ const sentences: Readonly<Record<StepFault, string>> = {
   NEEDS_NEW_KEY:
     'has stored steps, which belong to its present payload and need a worker; set ' +
     'new_idempotency_key (--new-key) to drop them and start from the top',
+  NOT_A_SIGNAL: 'has a step of this name that waits for no signal; see "schedctl task steps"',
+  CANNOT_WAIT:
+    'cannot wait for a signal: only a job can, and only without an ordering key or at-most-once ' +
+    'delivery',
   STORED_LATE:
     "is no longer leased under this token, but the step's result is stored; take no further " +
     'step, because another attempt continues the job',

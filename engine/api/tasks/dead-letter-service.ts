@@ -32,6 +32,7 @@ import {
   updateTriesMax,
   writeTask,
 } from './calls/task-calls.ts'
+import { warnOfDroppedSignals } from './calls/signal-warnings.ts'
 import { RelatedTasks } from './reads/related-tasks.ts'
 import { hasCallerMovedOn, mayHaveCompensated } from './reads/step-repairs.ts'
 import { parseDueTime, readRequestTime } from './input/task-input.ts'
@@ -106,17 +107,19 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     const retry = { type: 'RetryTask', key: name.key, fireAtMs, isTimeChosen, requestHash } as const
     for (let attempt = 1; ; attempt += 1) {
       let command: Command = { ...retry, expectedVersion: etag }
+      const warnings: Output<'Warning'>[] = []
       if (overrides !== null) {
         const { task } = await readTask(context, request, call)
         assertOverridesFit(task.definition, overrides)
         const definition = withOverrides(task.definition, overrides)
         const renewsKey = overrides.newIdempotencyKey || undefined
         command = { ...retry, expectedVersion: etag || task.version, definition, renewsKey }
+        if (renewsKey) warnings.push(...warnOfDroppedSignals('overrides.new_idempotency_key', task))
       }
       const written = await writeTask(context, name, command, call)
       const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === 0
       if (lostRace && attempt < updateTriesMax) continue
-      const warnings = listContentWarnings('overrides.payload', written.task)
+      warnings.push(...listContentWarnings('overrides.payload', written.task))
       return { task: buildChangeReply(written).task, warnings }
     }
   },

@@ -64,6 +64,7 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
     const v = new Violations()
     const { job, token } = parseStepReference(context, v, request)
     const { key } = job
+    if (request.signalTimeout) assertFeatureEnabled(context, 'signals', 'signal_timeout')
     const step = request.uncaught ? undefined : parseStep(v, request, context.clock.wallMs())
     v.check()
     const command: SaveStep | BlameStep = step
@@ -135,6 +136,12 @@ function toStoredRefusal(
   return new SchedulerError(code, error, { metadata: { ...metadata, stepError: error } })
 }
 
+export function checkStepName(v: Violations, name: string): void {
+  if (name === '' || Buffer.byteLength(name) > nameBytesMax || !name.isWellFormed()) {
+    v.add('name', `must be 1 to ${nameBytesMax} bytes of UTF-8`)
+  }
+}
+
 function parseStepReference(
   context: TaskContext,
   v: Violations,
@@ -143,10 +150,7 @@ function parseStepReference(
   assertFeatureEnabled(context, 'steps', 'storing a step')
   if (request.sequence > 0) assertSequencesAreKnown(context)
   checkRequestId(v, request.requestId)
-  const { name } = request
-  if (name === '' || Buffer.byteLength(name) > nameBytesMax || !name.isWellFormed()) {
-    v.add('name', `must be 1 to ${nameBytesMax} bytes of UTF-8`)
-  }
+  checkStepName(v, request.name)
   const token = Number(request.leaseToken)
   if (!Number.isSafeInteger(token) || token < 1) {
     v.add('lease_token', 'is required: the token of the assignment')
@@ -182,6 +186,11 @@ function parseStep(v: Violations, request: RequestOf<'SaveStep'>, nowMs: number)
     }
     return { ...blank, kind: 'SLEEP', state: 'WAITING', endedAtMs }
   }
+  if (request.signalTimeout) {
+    const timeoutMs = Math.max(0, durationMs(request.signalTimeout) ?? 0)
+    if (!(timeoutMs <= sleepMsMax)) v.add('signal_timeout', 'must be at most 10 years')
+    return { ...blank, kind: 'SIGNAL', state: 'WAITING', endedAtMs: nowMs + timeoutMs }
+  }
   const runMs = durationMs(request.runTime) ?? 0
   const lines = request.log.slice(-limits.stepLogLinesMax).map((line) => parseLogLine(line, nowMs))
   const run = {
@@ -199,7 +208,7 @@ function parseStep(v: Violations, request: RequestOf<'SaveStep'>, nowMs: number)
     }
   }
   if (result === undefined)
-    v.add('result', 'is required, or failure, sleep, sleep_until or uncaught')
+    v.add('result', 'is required, or failure, sleep, sleep_until, signal_timeout or uncaught')
   return { ...run, result: Buffer.from(result ?? '') }
 }
 

@@ -21,3 +21,14 @@ test('STEP-14: a node that has yet to learn of the level lets the worker repeat 
   for (const [method, request] of calls)
     await assert.rejects(rpc(method, request), { code: 'STALE_LEASE' }, method)
 })
+
+test('signals wait until the upgrade is finalized, because an older node cannot read them', async (t) => {
+  const { rpc } = await startTaskFixture(t, () => 14)
+  const calls = Object.entries({
+    SaveStep: { taskId: 'job', leaseToken: '1', name: 'a', signalTimeout: { seconds: 1 } },
+    SignalTask: { taskId: 'job', name: 'a', value: '1' },
+    ListTasks: { filter: { awaitedSignal: 'a' } },
+  })
+  for (const [method, request] of calls)
+    await assert.rejects(rpc(method, request), { code: 'UPGRADE_NOT_FINALIZED' }, method)
+})

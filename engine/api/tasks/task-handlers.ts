@@ -15,6 +15,7 @@ import { taskWriteMethods } from './task-service.ts'
 import { bulkDeadLetterMethods, bulkTaskMethods } from './bulk/task-steps.ts'
 import { undoMethods } from './bulk/undo-service.ts'
 import { usageReader } from './calls/usage-reader.ts'
+import { signalMethods } from './signal-service.ts'
 import { stepMethods } from './step-service.ts'
 
 export function taskService(node: TaskReadContext, nodeCount?: () => number): Handlers {
@@ -26,6 +27,7 @@ export function taskService(node: TaskReadContext, nodeCount?: () => number): Ha
     taskReadMethods,
     taskListMethods,
     stepMethods,
+    signalMethods,
   ]
   return {
     ...serve('TaskService', context, ...tables, taskLogMethods, failureMethods, groupMethods),

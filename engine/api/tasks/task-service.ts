@@ -25,7 +25,7 @@ import {
   buildWriteRequest,
 } from '../request/shard-calls.ts'
 import { checkRequestId, required, tooMany } from '../request/validate.ts'
-import { dedupeWarnings } from '../request/warnings.ts'
+import { dedupeWarnings, type Warning } from '../request/warnings.ts'
 import { assertSameJob, withJobFallbacks, withJobPolicy } from './input/job-policy.ts'
 import { buildNewTask, type NewTask, collectReferences } from './input/new-task.ts'
 import { findAdditions } from './input/task-additions.ts'
@@ -41,6 +41,7 @@ import {
   updateTriesMax,
   writeTask,
 } from './calls/task-calls.ts'
+import { warnOfDroppedSignals, warnOfReplacedSignals } from './calls/signal-warnings.ts'
 import {
   assertNotDraining,
   checkReferences,
@@ -69,6 +70,8 @@ interface Creations {
   readonly returnTasks: boolean
   /** Called with the time that the shard's leader asks the producer to wait for these tasks. */
   readonly onThrottle?: (ms: number) => void
+  /** Called with the warnings that follow from what the shard has done. */
+  readonly onWarnings: (warnings: readonly Warning[]) => void
 }
 
 /** The created task, the existing task with the same dedupe key, or the reason for a refusal. */
@@ -92,11 +95,12 @@ export async function createTask(
   const origin = { position: 0, serial: 0, path: 'task.', requestId, references, ...moment }
   const created = buildNewTask(context, task, origin, v)
   v.check()
-  const { warnings } = created
+  const warnings = [...created.warnings]
+  const onWarnings = (more: readonly Warning[]): void => void warnings.push(...more)
   if (request.validateOnly)
     return { taskId: '', task: null, existing: false, deleted: false, warnings }
   await admit(context, [created], call)
-  const write = { shard: created.name.shard, tasks: [created], returnTasks: true }
+  const write = { shard: created.name.shard, tasks: [created], returnTasks: true, onWarnings }
   const result = defined((await create(context, write, call))[0], 'the task has a result')
   if (!('task' in result)) throw result.error
   const { taskId, task: shown, existing, deleted } = result
@@ -150,8 +154,10 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     const onThrottle = (ms: number): void => {
       throttleMs += ms
     }
+    const warnings = valid.flatMap((one) => one.warnings)
+    const onWarnings = (more: readonly Warning[]): void => void warnings.push(...more)
     const writes = [...byShard].map(async ([shard, group]) => {
-      const creations = { shard, tasks: group, returnTasks, onThrottle }
+      const creations = { shard, tasks: group, returnTasks, onThrottle, onWarnings }
       const written = await createInParts(context, creations, call)
       for (const [at, { origin, name }] of group.entries()) {
         const result = defined(written[at], 'each task has a result')
@@ -164,7 +170,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     return {
       results,
       succeededCount,
-      warnings: dedupeWarnings(valid.flatMap((one) => one.warnings)),
+      warnings: dedupeWarnings(warnings),
       throttleTime: throttleMs < 1 ? null : toDuration(Math.round(throttleMs)),
     }
   },
@@ -218,6 +224,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       const warnings = taskWarnings('task.', changes, definition)
       const { cause, collected } = read.task.extra ?? {}
       warnings.push(...sqsWarnings('task.', spec, (cause ?? collected) !== undefined))
+      if (renewsKey) warnings.push(...warnOfDroppedSignals('new_idempotency_key', read.task))
       if (request.validateOnly) return { task: null, inFlightAttempt: null, warnings }
       await context.quotas.admitPayload(namespace, readPayloadLength(spec) - payloadBytes, call)
       const expectedVersion = etag ?? read.task.version
@@ -270,7 +277,7 @@ async function createInParts(
 /** Writes the tasks of one shard in one call. Rejects if that call fails as a whole. */
 async function create(
   context: TaskContext,
-  { shard, tasks, returnTasks, onThrottle }: Creations,
+  { shard, tasks, returnTasks, onThrottle, onWarnings }: Creations,
   call: CallContext,
 ): Promise<Result[]> {
   const write = buildCreateRequest(tasks, returnTasks)
@@ -284,6 +291,8 @@ async function create(
       if (outcome?.ok === false) assertSameJob(context.view, task, outcome)
       const isKept = task.keepsExisting && isRefused(outcome, 'TASK_EXISTS')
       const { existingTask: holder, repeated } = isKept ? kept : requireAccepted(outcome, name.key)
+      if (outcome?.ok && outcome.signalledTask !== undefined)
+        onWarnings(warnOfReplacedSignals(`${task.origin.path}task_id`, outcome.signalledTask))
       const existing = repeated || holder !== undefined
       const taskId = holder === undefined ? name.id : idOf(holder)
       if (!returnTasks) {

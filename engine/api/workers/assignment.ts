@@ -54,6 +54,7 @@ export function buildAssignment(
     stepScope: '',
     acceptsRunningSteps: false,
     acceptsStepSequence: false,
+    acceptsSignalWaits: false,
     inputForm: '',
     mayIgnoreFields: false,
     mayLeaseNext: !mayHoldBackOthers(task, view),
@@ -92,6 +93,7 @@ export function adaptInput(
       stepScope: formatStepScope(task, wire.metadata),
       acceptsRunningSteps: router.allows('runningSteps'),
       acceptsStepSequence: router.allows('stepSequences'),
+      acceptsSignalWaits: router.allows('signals'),
     })
   const inputForm = readFormOfTask(task)
   // An older leader would make a dead letter of a task that is given back for such a field.

@@ -5,22 +5,23 @@
 
 import { unreadableLimits } from '#engine/dispatch/workers/unreadable-tasks'
 import type { TaskRecord } from '#machine'
+import { findNeededClient, readStepLevel } from '../request/step-clients.ts'
 import type { ShardLink } from './shard-link.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
-import { formatVersion, replaysSteps, type WorkerIdentity } from './worker-versions.ts'
+import { formatVersion, type WorkerIdentity } from './worker-versions.ts'
 
 /**
  * Gives a leased task back on behalf of a worker that must not get it, and returns whether it did.
  * The leader treats that like an input which the worker cannot read (JOB-4), so it postpones the
  * task, and then gives workers of other versions a head start.
  */
-export function withholdSteps(
-  { key, lease, extra }: TaskRecord,
-  worker: WorkerIdentity,
-  link: ShardLink,
-): boolean {
-  if (extra?.steps === undefined || lease === undefined || replaysSteps(worker)) return false
-  const why = 'it has stored steps, which need an application with a client of 0.10.0 or later'
+export function withholdSteps(task: TaskRecord, worker: WorkerIdentity, link: ShardLink): boolean {
+  const { key, lease } = task
+  const needed = findNeededClient(task)
+  if (needed === undefined || lease === undefined) return false
+  const { stepLevel, what, release } = needed
+  if (readStepLevel(worker.labels) >= stepLevel) return false
+  const why = `it has ${what}, which need an application with a client of ${release} or later`
   const report = {
     ...buildNotStartedReport(lease.grantedAtMs, why),
     outcome: 'SNOOZED',

@@ -22,6 +22,7 @@ import { specToWire } from '#engine/shard/codec/task-spec'
 import { namespaceOf, siblingKey, splitKey, type TaskRecord } from '#machine'
 import type { ServiceContext } from '../request/context.ts'
 import { locate, readShard } from '../request/shard-calls.ts'
+import { readStepLevel } from '../request/step-clients.ts'
 
 type Labels = Readonly<Record<string, string>>
 
@@ -48,7 +49,8 @@ export interface ServingWorker extends WorkerIdentity {
 
 export function formatVersion(labels: Labels): string {
   const declared = `${labels[applicationLabel] ?? ''} ${labels[revisionLabel] ?? ''}`
-  return `${declared} ${labels[versionLabel] ?? ''}${replaysSteps({ labels }) ? ' steps' : ''}`
+  const replays = ['', ' steps'][readStepLevel(labels)] ?? ' signals'
+  return `${declared} ${labels[versionLabel] ?? ''}${replays}`
 }
 
 /**
@@ -56,7 +58,7 @@ export function formatVersion(labels: Labels): string {
  * would refuse a new field over REST.
  */
 export function replaysSteps({ labels }: WorkerIdentity): boolean {
-  return 'schedd/steps' in labels
+  return readStepLevel(labels) > 0
 }
 
 /** Returns whether the worker has asked for this queue, or has adopted it (JOB-6). */

@@ -8,7 +8,7 @@
 import type { Family } from './family-records.ts'
 import type { AttemptOutcome, OutcomeIn, TaskState } from './states.ts'
 import type { LogLine } from './log-lines.ts'
-import type { Steps } from './step-records.ts'
+import type { Signal, Steps } from './step-records.ts'
 
 export const deliveryGuarantees = ['AT_LEAST_ONCE', 'AT_MOST_ONCE'] as const
 export type DeliveryGuarantee = (typeof deliveryGuarantees)[number]
@@ -407,6 +407,8 @@ export interface TaskExtra {
   readonly steps?: Steps | undefined
   /** From this time on, edits do not cancel the debounced job while it waits (STEP-10). */
   readonly sparedFromMs?: number | undefined
+  /** The signals for which the job has not begun to wait. The list is never empty. */
+  readonly earlySignals?: readonly Signal[] | undefined
 }
 
 /** Links a task with its original and its copies, which stand for the same work (copies.ts). */

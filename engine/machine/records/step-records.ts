@@ -4,8 +4,8 @@
 
 import type { LogLine } from './log-lines.ts'
 
-export const stepKinds = ['RUN', 'SLEEP', 'ENQUEUE', 'CALL'] as const
-/** Only sleeps and calls can be WAITING, and only RUN steps can be RETRYING. */
+export const stepKinds = ['RUN', 'SLEEP', 'ENQUEUE', 'CALL', 'SIGNAL'] as const
+/** Only sleeps, calls and signals can be WAITING, and only RUN steps can be RETRYING. */
 export const stepStates = ['WAITING', 'RETRYING', 'COMPLETED', 'FAILED'] as const
 
 /** The error type of a step that did its work, but whose result cannot be stored. */
@@ -21,7 +21,7 @@ export interface StepReport {
   readonly error: string
   readonly errorType: string
   readonly startedAtMs: number
-  /** When the step ended or last failed. A sleep has this time from its beginning. */
+  /** When the step ended or last failed. While it waits, this is its sleep's end or its timeout. */
   readonly endedAtMs: number
   /** The key of the task that the step has created, or ''. */
   readonly task: string
@@ -47,6 +47,23 @@ export interface StepRecord extends StepReport {
   readonly isUnseen?: boolean | undefined
   /** A RETRYING step has this until the grant of the attempt that may retry it. */
   readonly backoff?: Backoff | undefined
+  /** A SIGNAL step that is COMPLETED without this has timed out. */
+  readonly sender?: SignalSender | undefined
+}
+
+export interface SignalSender {
+  readonly actor: string
+  /** Tells a retry of the request that was delivered from another signal of the same name. */
+  readonly requestHash: number
+}
+
+/** A step's result that a client has supplied (steps/signals.ts). */
+export interface Signal {
+  readonly name: string
+  /** The value as JSON, which is never empty. */
+  readonly result: Uint8Array
+  readonly sender: SignalSender
+  readonly arrivedAtMs: number
 }
 
 export interface Steps {

@@ -20,6 +20,7 @@ import { noSteps, type StepRecord, type StepReport, type Steps } from '../record
 import { amendSteps, extendLease, nowMs, ok, type State } from '../state.ts'
 import { markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
+import { collectEarlySignal } from './signals.ts'
 import { listFailingSteps } from './step-failures.ts'
 import { copyResult, findStep, hasRoomForResult, putSteps } from './step-list.ts'
 import { placeBySequence } from './step-order.ts'
@@ -61,6 +62,7 @@ export function saveStep(state: State, { key, token, step, child }: SaveStep): O
     amendSteps(state, task, { steps, attemptsBefore: renewed, ...age })
     renewTimeout(state, task, task.lease)
   }
+  if (step.kind === 'SIGNAL') collectEarlySignal(state, task, step.name)
   return ok(version)
 }
 
@@ -131,8 +133,8 @@ export function findStepFault(task: TaskRecord, step: StepReport): StepFault | u
   if (before !== undefined && before.kind !== step.kind) return 'OTHER_KIND'
   if (before === undefined && steps.list.length >= limits.stepsMax) return 'TOO_MANY_STEPS'
   // The result may take the place of a late one.
-  const resultBytes = steps.resultBytes - (before?.result.length ?? 0)
-  return hasRoomForResult({ ...steps, resultBytes }, step.result) ? undefined : 'RESULTS_TOO_LARGE'
+  const addedBytes = step.result.length - (before?.result.length ?? 0)
+  return hasRoomForResult(task, addedBytes) ? undefined : 'RESULTS_TOO_LARGE'
 }
 
 /** Combines a report with what the step's earlier attempts have left. */

@@ -2,6 +2,7 @@
 
 import { logBytes } from '../attempts/attempt-output.ts'
 import { limits } from '../limits.ts'
+import { measureEarlyValues } from '../records/early-signals.ts'
 import type { TaskRecord } from '../records/records.ts'
 import type { StepRecord, Steps } from '../records/step-records.ts'
 
@@ -16,8 +17,20 @@ export function listWaitingSteps({ extra }: TaskRecord): StepRecord[] {
   return extra?.steps?.list.filter(({ state }) => state === 'WAITING') ?? []
 }
 
-export function hasRoomForResult({ resultBytes }: Steps, result: Uint8Array): boolean {
-  return resultBytes + result.length <= limits.stepResultBytesMax
+/** Returns whether a waiting step ends by itself at its `endedAtMs`. */
+export function isTimed({ kind }: StepRecord): boolean {
+  return kind === 'SLEEP' || kind === 'SIGNAL'
+}
+
+export function hasReceivedSignals({ extra }: TaskRecord): boolean {
+  if (extra?.earlySignals !== undefined) return true
+  return extra?.steps?.list.some(({ sender }) => sender !== undefined) === true
+}
+
+/** Early signals count too, so that there is room for them when their waits begin (SIGNAL-1). */
+export function hasRoomForResult(task: TaskRecord, addedBytes: number): boolean {
+  const usedBytes = (task.extra?.steps?.resultBytes ?? 0) + measureEarlyValues(task)
+  return usedBytes + addedBytes <= limits.stepResultBytesMax
 }
 
 /**
@@ -42,7 +55,7 @@ export function replaceStepList(steps: Steps, list: StepRecord[]): Steps {
     const step = list[at] as StepRecord
     resultBytes += step.result.length
     otherBytes += stepBytes + step.name.length + step.task.length
-    otherBytes += step.error.length + step.errorType.length
+    otherBytes += step.error.length + step.errorType.length + (step.sender?.actor.length ?? 0)
     if (step.log.length === 0) continue
     if (loggedBytes < limits.stepLogBytesMax) loggedBytes += logBytes(step)
     else list[at] = { ...step, log: [] }

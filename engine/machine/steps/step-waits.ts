@@ -1,6 +1,6 @@
-// Suspends and wakes the jobs that wait for sleeps and calls. A suspended job is a snoozed task
-// whose next attempt time follows from its steps, so it has an ordinary timer, holds no lease, and
-// can wait on disk. Waking it too soon is harmless, because its handler suspends it again.
+// Suspends and wakes the jobs that wait for sleeps, calls and signals. A suspended job is a snoozed
+// task whose next attempt time follows from its steps, so it has an ordinary timer, holds no lease,
+// and can wait on disk. Waking it too soon is harmless, because its handler suspends it again.
 //   STEP-4. A sleep ends at the first grant at which the shard's clock has reached its time, unless
 //       a client ends it with RunTask. No worker's clock decides.
 //   STEP-5. No job keeps waiting for a call that has ended, even if it ended while the handler ran.
@@ -15,7 +15,7 @@ import { invalidStepType, noSteps, type StepRecord, type Steps } from '../record
 import { addExtra, amendSteps, changeTask, type State } from '../state.ts'
 import { dueAtMs, hasEnded, isSuspended } from '../tasks/task-rules.ts'
 import { listBackoffs, resumeBackoffs } from './step-backoffs.ts'
-import { copyResult, hasRoomForResult, listWaitingSteps, putSteps } from './step-list.ts'
+import { copyResult, hasRoomForResult, isTimed, listWaitingSteps, putSteps } from './step-list.ts'
 import { markUnseen, placeUnseenSteps } from './step-order.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
 
@@ -24,12 +24,15 @@ export function computeWakeMs(state: State, task: TaskRecord): number {
   const waiting = listWaitingSteps(task)
   const backoffs = listBackoffs(task.extra?.steps)
   if (waiting.length + backoffs.length === 0) return presentMs(state)
-  const times = waiting.filter(({ kind }) => kind === 'SLEEP').map(({ endedAtMs }) => endedAtMs)
+  const times = waiting.filter(isTimed).map(({ endedAtMs }) => endedAtMs)
   const callCount = waiting.length - times.length
   times.push(...backoffs.map(({ untilMs }) => untilMs))
   // Every task needs a timer (TASK-2), although the end of a call does not depend on this one.
   if (callCount > 0) times.push(presentMs(state) + limits.waitTimeoutMsDefault)
   if (task.extra?.steps?.hasUnseenEnd === true) {
+    // Somebody is waiting for the effect of a signal, so it does not share the delay below.
+    if (task.extra.steps.list.some(({ sender, isUnseen }) => sender && isUnseen))
+      return presentMs(state)
     // The handler may be able to continue, but more often it needs the other calls too. Waiting a
     // little for them saves replaying the job once for each of a thousand calls.
     times.push(
@@ -41,7 +44,9 @@ export function computeWakeMs(state: State, task: TaskRecord): number {
 
 /** Prepares the steps for the attempt that is being granted. Call it inside `changeTask`. */
 export function resumeSteps(state: State, task: TaskRecord, before: Steps): void {
-  const woken = endSleeps(state, before, presentClockMs(state), presentClockMs(state))
+  const clockMs = presentClockMs(state)
+  const due = listWaitingSteps(task).filter((step) => isTimed(step) && step.endedAtMs <= clockMs)
+  const woken = endTimedWaits(state, before, due, clockMs)
   const steps = placeUnseenSteps(resumeBackoffs(state, task, woken))
   addExtra(task, { steps: { ...steps, hasUnseenEnd: false, uncaught: '' } })
 }
@@ -51,18 +56,21 @@ export function skipNextSleep(state: State, task: TaskRecord): void {
   const sleeps = listWaitingSteps(task).filter(({ kind }) => kind === 'SLEEP')
   if (sleeps.length === 0) return
   const untilMs = Math.min(...sleeps.map(({ endedAtMs }) => endedAtMs))
+  const next = sleeps.filter(({ endedAtMs }) => endedAtMs === untilMs)
   addExtra(task, {
-    steps: endSleeps(state, task.extra?.steps ?? noSteps, untilMs, presentMs(state)),
+    steps: endTimedWaits(state, task.extra?.steps ?? noSteps, next, presentMs(state)),
   })
 }
 
-/** Ends the sleeps that last until `untilMs` at most, and records no end later than `atMs`. */
-function endSleeps(state: State, steps: Steps, untilMs: number, atMs: number): Steps {
-  const ended = steps.list
-    .filter(
-      (step) => step.kind === 'SLEEP' && step.state === 'WAITING' && step.endedAtMs <= untilMs,
-    )
-    .sort((a, b) => a.endedAtMs - b.endedAtMs)
+/** Completes the waits without a result, and records no end later than `atMs`. */
+function endTimedWaits(
+  state: State,
+  steps: Steps,
+  waits: readonly StepRecord[],
+  atMs: number,
+): Steps {
+  const ended = waits
+    .toSorted((a, b) => a.endedAtMs - b.endedAtMs)
     .map((step): StepRecord => {
       const endedAtMs = Math.min(step.endedAtMs, atMs)
       return markUnseen(state, { ...step, state: 'COMPLETED', endedAtMs })
@@ -78,7 +86,7 @@ export function reportEndToCaller(state: State, child: TaskRecord): void {
   const step = caller && listWaitingSteps(caller).find(({ task }) => task === child.key)
   if (caller === undefined || step === undefined) return
   const before = caller.extra?.steps ?? noSteps
-  const ended = { ...step, ...describeCallEnd(state, before, child), endedAtMs: child.endedAtMs }
+  const ended = { ...step, ...describeCallEnd(state, caller, child), endedAtMs: child.endedAtMs }
   announceUnseenEnd(state, caller, putSteps(before, [markUnseen(state, ended)]))
 }
 
@@ -125,7 +133,7 @@ function awaitsRetryOfStep({ state, extra, attempts }: TaskRecord): boolean {
   )
 }
 
-function describeCallEnd(state: State, steps: Steps, child: TaskRecord): Partial<StepRecord> {
+function describeCallEnd(state: State, caller: TaskRecord, child: TaskRecord): Partial<StepRecord> {
   const { response, details, error = '' } = findDecidingAttempt(child) ?? {}
   if (child.state !== 'COMPLETED' || response === undefined) {
     const own = child.state === 'FAILED' ? child.extra?.endNote || error : ''
@@ -137,7 +145,7 @@ function describeCallEnd(state: State, steps: Steps, child: TaskRecord): Partial
     return { state: 'FAILED', error: cutText(message, limits.stepErrorCharsMax), errorType }
   }
   const isCut = details?.truncated === true
-  if (!isCut && hasRoomForResult(steps, response)) {
+  if (!isCut && hasRoomForResult(caller, response.length)) {
     return { state: 'COMPLETED', result: copyResult(response) }
   }
   const why = isCut

@@ -70,6 +70,7 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
       visitRequest(records, command.key, command.requestHash)
       return visitTask(records, command.key)
     case 'BlameStep':
+    case 'SignalTask':
     case 'CorrectTaskTimes':
     case 'UpdateTask':
     case 'CancelTask':

@@ -1,5 +1,6 @@
 // Estimates the sizes of records, which bound the cache and decide when a flush is due.
 
+import { measureEarlySignals } from '../records/early-signals.ts'
 import { logBytes } from '../attempts/attempt-output.ts'
 import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import type { BufferedRun, ScheduleRecord } from '../records/schedule-records.ts'
@@ -34,7 +35,7 @@ function estimateDefinitionBytes({ spec, extra }: TaskDefinition): number {
 export function estimateTaskBytes(task: TaskRecord): number {
   const event = task.extra?.cause?.task.definition.spec.length ?? 0
   let bytes = recordBytes + estimateDefinitionBytes(task.definition) + event + collectedBytes(task)
-  bytes += task.extra?.steps?.bytes ?? 0
+  bytes += (task.extra?.steps?.bytes ?? 0) + measureEarlySignals(task)
   for (const { response, output, earlierTarget } of task.attempts) {
     bytes += response.length + logBytes(output) + (earlierTarget?.length ?? 0)
   }

@@ -105,7 +105,7 @@ function snapshotTask(task: TaskRecord, includesPayload: boolean): TaskRecord {
   })
   const copy = { ...rest, definition: { ...definition, spec }, attempts, requests: [] }
   if (extra === undefined) return copy
-  const { snoozed: _log, steps: _steps, ...withEvents } = extra
+  const { snoozed: _log, steps: _steps, earlySignals: _signals, ...withEvents } = extra
   const { collected: _events, ...withoutEvents } = withEvents
   return { ...copy, extra: { ...(includesPayload ? withEvents : withoutEvents), cause: undefined } }
 }

@@ -24,6 +24,7 @@ import type {
 } from '../records/records.ts'
 import { addExtra, changeTask, insertTask, ok, removeTask, type State } from '../state.ts'
 import { computeSparedFromMs, hasStepToRetry, isSpared } from '../steps/debounced-jobs.ts'
+import { hasReceivedSignals } from '../steps/step-list.ts'
 import { buildReplacingRevision, isKeyUnsafe, isRefusal } from './revisions.ts'
 import { hasEnded, isSuspended, isWaiting, plainTask } from './task-rules.ts'
 import { cancelNow } from './cancel-task.ts'
@@ -128,7 +129,13 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   const revision = buildReplacingRevision(state, task, definition)
   const extra = revision && { ...plainTask, revision }
   insertTask(state, { key, definition, requests, origin: undefined, version, extra })
-  return ok(version)
+  return noteSignalsLeftBehind(ok(version), task)
+}
+
+/** Lets the API warn that a new task lacks the signals of the unfinished job that it replaces. */
+function noteSignalsLeftBehind(outcome: Outcome, replaced: TaskRecord): Outcome {
+  const isLoss = replaced.state !== 'COMPLETED' && hasReceivedSignals(replaced)
+  return outcome.ok && isLoss ? { ...outcome, signalledTask: replaced.key } : outcome
 }
 
 /** Returns whether an attempt has succeeded or has had an unknown outcome. */
@@ -216,7 +223,7 @@ function insertSuccessor(
     )
   }
   // The new task stands for the holder's edits too, so their maximum wait goes on (STEP-10).
-  return insertNew(state, command, isOverdue ? {} : spared)
+  return noteSignalsLeftBehind(insertNew(state, command, isOverdue ? {} : spared), holder)
 }
 
 /**

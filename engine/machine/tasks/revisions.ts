@@ -26,7 +26,10 @@ export function reviseTask(
   const mayBeKnown = hasLostAttempts || task.attemptCount > 0 || task.extra?.steps !== undefined
   const isRevised = renewsKey || (mayBeKnown && !hasSameContent(task.definition, definition))
   task.definition = definition
-  if (renewsKey) removeExtra(task, 'steps')
+  if (renewsKey) {
+    removeExtra(task, 'steps')
+    removeExtra(task, 'earlySignals')
+  }
   if (!isRevised || !isRuleActive(state, 'contentIsRevised')) return
   const index = state.appliedIndex
   const revision: Revision = {

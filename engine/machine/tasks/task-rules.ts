@@ -5,6 +5,7 @@
 //       continue with higher attempt numbers and tokens.
 //   TASK-2. A record has exactly one timer, a pure function of the record.
 
+import { measureEarlySignals } from '../records/early-signals.ts'
 import { awaitsSlot, type Barrier, barrierOf, isBlocked } from '../records/family-records.ts'
 import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from '../records/rows.ts'
 import { namespaceOf, siblingKey } from '../qualified-name.ts'
@@ -164,7 +165,7 @@ export function collectedBytes({ extra }: Pick<TaskRecord, 'extra'>): number {
 /** Returns the size of the content that is sent to the node or worker which runs the task. */
 export function contentBytes(task: TaskRecord): number {
   const event = task.extra?.cause?.task
-  const added = collectedBytes(task) + (task.extra?.steps?.bytes ?? 0)
+  const added = collectedBytes(task) + (task.extra?.steps?.bytes ?? 0) + measureEarlySignals(task)
   return task.definition.spec.length + added + (event ? contentBytes(event) : 0)
 }
 

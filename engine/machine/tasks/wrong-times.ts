@@ -8,7 +8,7 @@ import { limits } from '../limits.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { isOwn } from '../records/schedule-records.ts'
 import type { StepRecord } from '../records/step-records.ts'
-import { listWaitingSteps } from '../steps/step-list.ts'
+import { isTimed, listWaitingSteps } from '../steps/step-list.ts'
 import { isInFuture } from '../timers/present.ts'
 import { dueAtMs, isSuspended } from './task-rules.ts'
 
@@ -86,6 +86,7 @@ export function listDoubtfulSleeps(task: TaskRecord, presentMs: number): StepRec
   return listSleeps(task).filter(({ startedAtMs }) => isInFuture(startedAtMs, presentMs))
 }
 
+/** To a clock, the timeout of a wait for a signal is a sleep like any other. */
 function listSleeps(task: TaskRecord): StepRecord[] {
-  return listWaitingSteps(task).filter(({ kind }) => kind === 'SLEEP')
+  return listWaitingSteps(task).filter(isTimed)
 }

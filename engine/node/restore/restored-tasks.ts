@@ -6,7 +6,7 @@ import type { RaftGroupId } from '#base/brand'
 import { createOverdueRewriter } from '#engine/cluster/backup/overdue-tasks'
 import { createDamageError } from '#engine/cluster/backup/part-file'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
-import { dueAtMs, hasEnded, isBlocked, stageOf, type TaskRecord } from '#machine'
+import { dueAtMs, hasEnded, isBlocked, listWaitingSteps, stageOf, type TaskRecord } from '#machine'
 import { keys, type StateStore } from '#storage'
 
 export interface RestoredTaskCounts {
@@ -22,6 +22,8 @@ export interface RestoredTaskCounts {
    * running (RESTORED-1).
    */
   inDoubt: number
+  /** The number of jobs that wait for a signal, which the old cluster may have acknowledged. */
+  awaitingSignals: number
 }
 
 export interface TaskPass {
@@ -68,6 +70,7 @@ export function countRestoredTask(
   { nowMs, lostUntilMs, outlook }: TaskPass,
 ): void {
   if (hasEnded(task) || stageOf(task) === 'started') return
+  if (listWaitingSteps(task).some(({ kind }) => kind === 'SIGNAL')) outlook.awaitingSignals += 1
   const isUnderWay = task.lease !== undefined
   const earliestMs = isBlocked(task) ? dueAtMs(task.definition) : task.nextAttemptAtMs
   if (!isUnderWay && !isBlocked(task) && earliestMs <= nowMs) outlook.overdue += 1

@@ -77,7 +77,7 @@ async function describe(
   const cancelledBy = shard.log.isRevoked(last) ? undefined : last.extra?.cancelMark?.operation
   const isHalfDone =
     group?.progress !== undefined ||
-    (task.extra?.family?.started ?? task.extra?.steps) !== undefined
+    (task.extra?.family?.started ?? task.extra?.steps ?? task.extra?.earlySignals) !== undefined
   const isDeadLetter = task.state === 'FAILED' && shard.log.tasks.get(key)?.by !== 'other'
   const resumes = isHalfDone && cancelledBy !== undefined && obstacle === undefined
   return {
@@ -170,6 +170,7 @@ function describeProgress(task: TaskRecord): string | undefined {
   }
   if (state === 'FAILED') return 'it was a dead letter'
   if (extra?.steps !== undefined) return 'it had stored steps'
+  if (extra?.earlySignals !== undefined) return 'it had got signals'
   if (extra?.family?.started !== undefined) return 'its handler had started children'
   return extra?.family?.before?.state === 'FORCED' ? 'it had been told to run now' : undefined
 }

@@ -29,7 +29,7 @@ import {
 } from './layout.ts'
 import { lastOccurrence, listedTimes, overlap, policy, source, step } from './schedule-codec.ts'
 import { task } from './task-layout.ts'
-import { stepReport } from './step-layout.ts'
+import { signalSender, stepReport } from './step-layout.ts'
 
 /** A command as it is stored in a log entry: `[code, ...fields]`. */
 export type CommandFields = readonly [number, ...unknown[]]
@@ -258,6 +258,7 @@ const declared: Declarations = {
   RewindClock: { code: 42, since: 15 },
   CorrectTaskTimes: { code: 43, since: 15, key: text, rewoundFromMs: number, movesDelays: flag },
   CorrectScheduleTimes: { code: 44, since: 15, key: text },
+  SignalTask: { code: 45, since: 15, key: text, name: text, result: bytes, sender: signalSender },
 }
 
 /** The codes of schedule commands from builds before 0.1.0. No release proposes them. */

@@ -51,7 +51,7 @@ import {
   encodeSchedule as encodeScheduleSpec,
 } from './schedule-spec.ts'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
-import { blamedStep, savedStep, storedSteps } from '../testing/golden-steps.ts'
+import { blamedStep, savedStep, sentSignal, storedSteps } from '../testing/golden-steps.ts'
 
 const bytesOf = (text: string): Uint8Array => Buffer.from(text)
 
@@ -238,6 +238,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
   ExpireTasks: [{ type: 'ExpireTasks', keys: ['default/a'] }],
   SaveStep: [savedStep],
   BlameStep: [blamedStep],
+  SignalTask: [sentSignal],
   RewindClock: [{ type: 'RewindClock' }],
   CorrectTaskTimes: [{ type: 'CorrectTaskTimes', key: 'n/a', rewoundFromMs: 5, movesDelays: true }],
   CorrectScheduleTimes: [{ type: 'CorrectScheduleTimes', key: 'n/s' }],

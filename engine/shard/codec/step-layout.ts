@@ -1,6 +1,14 @@
 // Declares the stored layouts of a job's steps, in its record and in commands.
 
-import { stepKinds, type StepRecord, type StepReport, type Steps, stepStates } from '#machine'
+import {
+  type Signal,
+  type SignalSender,
+  stepKinds,
+  type StepRecord,
+  type StepReport,
+  type Steps,
+  stepStates,
+} from '#machine'
 import { logLine } from './definition-codec.ts'
 import {
   bytes,
@@ -37,7 +45,16 @@ const backoff = layout<NonNullable<StepRecord['backoff']>>({
   agesFromMs: number,
 })
 
-const stepRecord = recordLayout<StepRecord>(16, {
+export const signalSender = layout<SignalSender>({ actor: text, requestHash: number })
+
+export const signal = recordLayout<Signal>(4, {
+  name: text,
+  result: bytes,
+  sender: signalSender,
+  arrivedAtMs: number,
+})
+
+const stepRecord = recordLayout<StepRecord>(17, {
   ...reportFields,
   token: number,
   attemptCount: number,
@@ -45,6 +62,7 @@ const stepRecord = recordLayout<StepRecord>(16, {
   isUnseen: optional(flag, { since: 15, none: 0 }),
   sequence,
   backoff: optional(backoff, { since: 15 }),
+  sender: optional(signalSender, { since: 15 }),
 })
 
 export const steps = recordLayout<Steps>(7, {

@@ -47,7 +47,7 @@ import {
   text,
 } from './layout.ts'
 import { origin } from './schedule-codec.ts'
-import { steps } from './step-layout.ts'
+import { signal, steps } from './step-layout.ts'
 
 const details = recordLayout<AttemptDetails>(7, {
   ...resultDetailFields,
@@ -132,7 +132,7 @@ const lineage = recordLayout<Lineage>(4, {
   partlyDoneBy: optional(text, { since: 14 }),
 })
 
-const extra = recordLayout<TaskExtra>(22, {
+const extra = recordLayout<TaskExtra>(23, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -160,6 +160,7 @@ const extra = recordLayout<TaskExtra>(22, {
   snoozeKind: optional(oneOf(snoozeKinds, 'snooze kind'), { since: 14 }),
   steps: optional(steps, { since: 14 }),
   sparedFromMs: optional(number, { since: 15 }),
+  earlySignals: optional(listOf(signal), { since: 15 }),
 })
 
 /**

@@ -43,6 +43,7 @@ export interface TaskFilter {
   readonly states?: readonly VisibleTaskState[]
   /** Narrows the state RETRYING, and no other. */
   readonly retryingKinds?: readonly string[]
+  readonly awaitedSignal?: string
   readonly queues?: readonly string[]
   readonly labels?: Selector
   readonly scheduleId?: string
@@ -124,6 +125,7 @@ function matchesRecord(filter: TaskFilter, task: TaskRecord, { state, nowMs }: M
   return (
     isAmong(filter.states, state) &&
     (state !== 'RETRYING' || isAmong(filter.retryingKinds, findRetryingKind(task))) &&
+    (filter.awaitedSignal === undefined || awaitsSignal(task, filter.awaitedSignal)) &&
     isAmong(filter.queues, definition.queue) &&
     isEqual(filter.concurrencyKey, definition.extra?.concurrencyKey) &&
     isEqual(filter.orderingKey, definition.extra?.orderingKey) &&
@@ -145,11 +147,16 @@ function matchesRecord(filter: TaskFilter, task: TaskRecord, { state, nowMs }: M
   )
 }
 
+function awaitsSignal(task: TaskRecord, wanted: string): boolean {
+  if (task.endedAtMs !== 0) return false
+  return listWaitingSteps(task).some(({ kind, name }) => kind === 'SIGNAL' && name === wanted)
+}
+
 /** It must agree with `nameState` in proto/state-words.ts, which sees the task's API message. */
 function findRetryingKind(task: TaskRecord): string {
   if (task.extra?.snoozeKind === undefined) return 'BACKOFF'
   const waiting = listWaitingSteps(task)
-  if (waiting.some(({ kind }) => kind === 'CALL')) return 'WAITING'
+  if (waiting.some(({ kind }) => kind === 'CALL' || kind === 'SIGNAL')) return 'WAITING'
   return waiting.length > 0 ? 'SLEEPING' : 'SNOOZED'
 }
 

@@ -1,6 +1,6 @@
 // The commands and the record of a job with steps, for the test of stored formats.
 
-import type { BlameStep, SaveStep, StepReport, Steps } from '#machine'
+import type { BlameStep, SaveStep, SignalTask, StepReport, Steps } from '#machine'
 
 const step: StepReport = {
   name: 'bill',
@@ -23,6 +23,14 @@ export const savedStep: SaveStep = {
   child: undefined,
 }
 export const blamedStep: BlameStep = { type: 'BlameStep', key: 'default/a', token: 9, name: 'bill' }
+
+export const sentSignal: SignalTask = {
+  type: 'SignalTask',
+  key: 'default/a',
+  name: 'approval',
+  result: Buffer.from('true'),
+  sender: { actor: 'ada', requestHash: 7 },
+}
 
 export const storedSteps: Steps = {
   list: [{ ...step, token: 9, attemptCount: 2, stepCountAtChange: 3 }],

@@ -156,6 +156,10 @@ const output = complete<AttemptOutput>({
   ),
 })
 
+const sender = complete<{ actor: string; requestHash: number }>({
+  actor: text,
+  requestHash: natural,
+})
 const stepFields = {
   sequence: maybe(natural),
   name: text,
@@ -300,6 +304,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     child: orUndefined(arbitraryChild(definition)),
   }),
   BlameStep: complete({ type: typed('BlameStep'), key: text, token: natural, name: text }),
+  SignalTask: complete({ type: typed('SignalTask'), key: text, name: text, result: bytes, sender }),
   RewindClock: complete({ type: typed('RewindClock') }),
   CorrectTaskTimes: complete({
     type: typed('CorrectTaskTimes'),
@@ -443,6 +448,7 @@ const taskExtra = complete<TaskExtra>({
           attemptCount: natural,
           stepCountAtChange: natural,
           isUnseen: maybe(yes),
+          sender: maybe(sender),
           backoff: maybe(
             complete({ untilMs: natural, attemptCount: natural, agesFromMs: natural }),
           ),
@@ -457,6 +463,7 @@ const taskExtra = complete<TaskExtra>({
     }),
   ),
   sparedFromMs: maybe(natural),
+  earlySignals: maybe(list(complete({ name: text, result: bytes, sender, arrivedAtMs: natural }))),
   starter: maybe(complete({ key: text, number: natural })),
   lineage: maybe(
     complete({ id: text, keys: list(text), settledBy: maybe(text), partlyDoneBy: maybe(text) }),

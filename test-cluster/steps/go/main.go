@@ -45,6 +45,10 @@ type input struct {
 	Doom    string        `json:"doom,omitempty"`
 }
 
+type approval struct {
+	By string `json:"by"`
+}
+
 var program = schedd.Define[input, string]("program", schedd.JobOptions{
 	Retry: schedd.RetryPolicy{Waits: []time.Duration{millis(200), millis(200), millis(200)}},
 })
@@ -104,6 +108,15 @@ func (p pass) execute(ctx context.Context, one instruction, value string) (strin
 	switch {
 	case one.Type == "sleep":
 		return value, p.job.Sleep(ctx, one.Name, millis(one.Ms))
+	case one.Type == "signal":
+		answer, arrived, err := schedd.WaitFor[approval](ctx, p.job, one.Name, millis(one.Ms))
+		if arrived != (answer.By != "") {
+			answer.By = "a value that contradicts arrived"
+		}
+		if err == nil {
+			p.report("got", one.Name, answer.By)
+		}
+		return value, err
 	case one.Type == "call" || one.Doom == "child" || one.Doom == "misuse":
 		return program.Call(ctx, p.job, one.Name, child)
 	case one.Doom == "taken":

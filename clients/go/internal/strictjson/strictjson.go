@@ -29,6 +29,13 @@ func (m *Mismatch) Unwrap() error { return m.Err }
 // Marshal returns JSON that Unmarshal accepts. It is empty for nil and for a struct without fields.
 func Marshal[T any](value T) ([]byte, *Mismatch) { return marshal(reflect.ValueOf(&value)) }
 
+// MarshalDynamic is like Marshal, but checks the value as its dynamic type. It must not be nil.
+func MarshalDynamic(value any) ([]byte, *Mismatch) {
+	pointer := reflect.New(reflect.TypeOf(value))
+	pointer.Elem().Set(reflect.ValueOf(value))
+	return marshal(pointer)
+}
+
 // marshal takes a pointer, so that methods with pointer receivers apply, as they do when decoding.
 func marshal(pointer reflect.Value) ([]byte, *Mismatch) {
 	goType := pointer.Type().Elem()

@@ -615,6 +615,12 @@ class StepSummary:
     sleep_end_time: Optional[datetime] = None
     """When that step ends, if it is a sleep. The handler may run before then, for example when a
     sleep that has lost a race ends, and that is the task's `next_attempt_time`."""
+    signal_count: int = 0
+    """How many of the steps wait for a signal."""
+    awaited_signal: str = ""
+    """The name of the newest of those."""
+    signal_timeout_time: Optional[datetime] = None
+    """When that wait times out."""
 
 
 @dataclass(frozen=True)
@@ -1698,6 +1704,7 @@ StepKind = Annotated[Literal[
     "SLEEP",
     "ENQUEUE",
     "CALL",
+    "SIGNAL",
 ], "STEP_KIND_"]
 
 
@@ -1710,6 +1717,7 @@ StepState = Annotated[Literal[
     "RUNNING",
     "TIMED_OUT",
     "INTERRUPTED",
+    "EARLY",
 ], "STEP_STATE_"]
 
 
@@ -1736,11 +1744,24 @@ class JobStep:
     start_time: Optional[datetime] = None
     """When the step began."""
     end_time: Optional[datetime] = None
-    """When the step ended or last failed. For a sleep, it is when the sleep ends."""
+    """When the step ended or last failed. For a sleep, it is when the sleep ends. For a SIGNAL
+    step, it is the timeout until the signal arrives, and then the time of that arrival, which can
+    precede `start_time`."""
     task_id: str = ""
     """The id of the task that an ENQUEUE or CALL step has created."""
     log: Sequence[LogLine] = field(default_factory=list)
     """The last lines that a RUN step has logged. Only the FULL view has them."""
+    sender: str = ""
+    """Who has sent the signal of a SIGNAL step, by the name in the audit log. It is empty if none
+    has arrived."""
+
+
+SignalOutcome = Annotated[Literal[
+    "UNSPECIFIED",
+    "DELIVERED",
+    "REPEATED",
+    "TOO_LATE",
+], "SIGNAL_OUTCOME_"]
 
 
 @dataclass(frozen=True)
@@ -1841,6 +1862,9 @@ class TaskFilter(TypedDict, total=False):
     retrying_kinds: Sequence[RetryingKind]
     """Of the RETRYING tasks, matches only those of these kinds. `states` must include RETRYING, and
     its other states are not affected. It is not supported for events."""
+    awaited_signal: str
+    """Matches unfinished jobs with a step that waits for the signal of this name. It is not
+    supported for events."""
 
 
 class ScheduleFilter(TypedDict, total=False):

@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from datetime import datetime
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar, Union, cast
+from typing import TYPE_CHECKING, Any, TypeVar, Union, cast, overload
 
 from schedd._async.handles import AsyncHandle
 from schedd._durations import Duration
@@ -42,12 +42,14 @@ __all__ = [
     "aenqueue",
     "arun",
     "asleep",
+    "await_for",
     "call",
     "current",
     "enqueue",
     "gather",
     "run",
     "sleep",
+    "wait_for",
 ]
 
 
@@ -82,6 +84,30 @@ async def asleep(name: str, until: Union[Duration, datetime]) -> None:
     """The asyncio version of `sleep`."""
     steps = _find_runner(name)
     await steps.atake(name, "SLEEP", partial(steps.plans.sleep, until))
+
+
+@overload
+def wait_for(name: str, value_type: type[R], *, timeout: Duration) -> R | None: ...
+@overload
+def wait_for(name: str, value_type: object = ..., *, timeout: Duration) -> Any: ...
+def wait_for(name: str, value_type: object = Any, *, timeout: Duration) -> Any:
+    """Returns the value of `handle.signal(name, value)`, or None after the timeout.
+
+    The signal may come first. The job holds no worker's slot meanwhile, and can wait for each name
+    only once. A value that does not fit `value_type` makes the job a dead letter.
+    """
+    steps = _find_runner(name)
+    return steps.take(name, "SIGNAL", partial(steps.plans.wait_for, value_type, timeout))
+
+
+@overload
+async def await_for(name: str, value_type: type[R], *, timeout: Duration) -> R | None: ...
+@overload
+async def await_for(name: str, value_type: object = ..., *, timeout: Duration) -> Any: ...
+async def await_for(name: str, value_type: object = Any, *, timeout: Duration) -> Any:
+    """The asyncio version of `wait_for`."""
+    steps = _find_runner(name)
+    return await steps.atake(name, "SIGNAL", partial(steps.plans.wait_for, value_type, timeout))
 
 
 def call(name: str, job: JobCall[R]) -> R:

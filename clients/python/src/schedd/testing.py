@@ -96,6 +96,15 @@ class TestCluster:
         __tracebackhide__ = True
         self._move_clock({"time": _format_time(time, "time")})
 
+    def advance_to_timeout(self, task_id: str) -> None:
+        """Runs what is due, and advances to the timeout of the job's newest wait for a signal."""
+        __tracebackhide__ = True
+        self.advance()
+        task = self.client.tasks.get(task_id)
+        if task.steps is None or task.steps.signal_timeout_time is None or task.end_time:
+            raise LookupError(f"the job {task_id} waits for no signal: it is {task.state}")
+        self.advance_to(task.steps.signal_timeout_time)
+
     def _move_clock(self, move: dict[str, str]) -> None:
         # pytest leaves a frame with this variable out of the traceback that it shows.
         __tracebackhide__ = True

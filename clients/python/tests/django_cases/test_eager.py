@@ -197,6 +197,7 @@ class EagerTest(TestCase):
 def take_steps() -> list[str]:
     seen = [str(step.run("first", lambda: current_task().attempt_number))]
     step.sleep("trial", "14d")
+    assert step.wait_for("approval", timeout="3d") is None
     for doomed in (
         lambda: step.run("divide", lambda: 1 / 0),
         lambda: step.call("zero", invert.prepare(0)),

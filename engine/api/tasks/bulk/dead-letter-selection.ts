@@ -2,7 +2,7 @@
 // because of the tasks that are related to them.
 
 import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
-import { isKnownDone, type TaskRecord } from '#machine'
+import { hasReceivedSignals, isKnownDone, type TaskRecord } from '#machine'
 import type { BulkPage, Listed } from '#engine/api/operations/bulk-step'
 import { addNote, type NoteCode } from '#engine/api/operations/operation-notes'
 import type { ShardContext } from '#engine/api/request/context'
@@ -22,15 +22,17 @@ export type Screen = (
 export const screenRedrive: Screen = (task, related, page) => {
   const superseder = related.findSuperseder(task)
   if (superseder) return { notes: [supersededNotes[superseder.outcome]], isLeftOut: true }
-  if (task.extra?.steps === undefined && task.extra?.family === undefined) return undefined
+  const { steps, earlySignals, family } = task.extra ?? {}
+  if ((steps ?? earlySignals ?? family) === undefined) return undefined
   const repair = describeRedrive(related, page)
   const reason = findStepReasonToSkip(related, task, repair)
   if (reason !== undefined) return { notes: [reason], isLeftOut: true }
   // The real redrive lets the shard refuse such a task, and reports that as a failure.
   const isRefused = page.onlyCounts && isCancelledFamily(related, task)
   if (isRefused) return { notes: ['REFUSED'], isLeftOut: true }
-  const keepsSteps = !repair.renewsKeys && !isKnownDone(task)
-  return keepsSteps ? { notes: listRedriveNotes(related, task), isLeftOut: false } : undefined
+  if (isKnownDone(task)) return undefined
+  if (!repair.renewsKeys) return { notes: listRedriveNotes(related, task), isLeftOut: false }
+  return hasReceivedSignals(task) ? { notes: ['SIGNALS_DROPPED'], isLeftOut: false } : undefined
 }
 
 function describeRedrive(related: RelatedTasks, { request }: BulkPage): BulkRepair {

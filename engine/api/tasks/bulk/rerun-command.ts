@@ -51,8 +51,8 @@ export function buildRerunCommand(rerun: Rerun, task: TaskRecord): RerunCommand 
   if (problem !== undefined) return problem
   const isMember = hasBarrier(task) || task.extra?.family?.link !== undefined
   const isRun = task.origin?.run !== undefined && rerun.copiesFailedRuns !== true
-  // A copy would repeat the steps that have completed.
-  const hasSteps = task.extra?.steps !== undefined
+  // A copy would repeat the steps that have completed, and would lack the signals.
+  const hasSteps = (task.extra?.steps ?? task.extra?.earlySignals) !== undefined
   // A cancelled group takes no member back, so there a failed member gets a copy like any task.
   const hasPlace = (isMember || isRun || hasSteps) && !isCancelledFamily(rerun.related, task)
   return task.state === 'FAILED' && hasPlace

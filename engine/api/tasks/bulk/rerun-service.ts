@@ -19,6 +19,7 @@ import {
 } from '#engine/api/request/shard-calls'
 import { checkPolicyChange, encodePolicyChange } from '../input/policy-change.ts'
 import { describeSuperseder, RelatedTasks } from '../reads/related-tasks.ts'
+import { warnOfDroppedSignals } from '../calls/signal-warnings.ts'
 import { listStepWarnings } from '../reads/step-repairs.ts'
 import {
   admitCopies,
@@ -177,6 +178,9 @@ function listRepeatWarnings(
   const repeats = facts.flatMap((fact) =>
     fact ? { code: 'REPEATS_WORK', message: `repeats work: ${fact}` } : [],
   )
-  const ofSteps = command.type === 'RetryTask' ? listStepWarnings(related, task) : []
+  const ofSteps =
+    command.type === 'RetryTask'
+      ? listStepWarnings(related, task)
+      : warnOfDroppedSignals('task_id', task)
   return [...repeats, ...ofSteps].map((warning) => ({ ...warning, field: 'task_id' }))
 }

@@ -8,7 +8,7 @@ import { pause } from '#base/clock'
 import type { BegunPage } from '#engine/catalog/operation-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
-import type { RefusalCode, TaskRecord } from '#machine'
+import { hasReceivedSignals, type RefusalCode, type TaskRecord } from '#machine'
 import {
   buildFailure,
   type BulkPage,
@@ -198,7 +198,10 @@ class RerunPage {
     else if (decision.command.type === 'RetryTask') {
       addNote(tally, 'REDRIVEN', key)
       for (const note of listRedriveNotes(this.#rerun.related, task)) addNote(tally, note, key)
-    } else if (origin !== undefined) addNote(tally, 'RUN_COPIED', key)
+    } else {
+      if (origin !== undefined) addNote(tally, 'RUN_COPIED', key)
+      if (hasReceivedSignals(task)) addNote(tally, 'SIGNALS_DROPPED', key)
+    }
   }
 
   #listCommands(tasks: readonly TaskRecord[]): RerunCommand[] {

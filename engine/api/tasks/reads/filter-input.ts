@@ -54,6 +54,7 @@ export function parseTaskFilter(given: FieldPath, wire: WireFilter | null | unde
   set('endReasons', list('dead_letter_reasons', wire.deadLetterReasons, 'DEAD_LETTER_REASON_'))
   const selector = parseSelector(v, at('label_selector'), wire.labelSelector)
   if (selector.length > 0) set('labels', selector)
+  set('awaitedSignal', wire.awaitedSignal || undefined)
   set('scheduleId', wire.scheduleId || undefined)
   set('parentId', wire.parentId || undefined)
   if (wire.includeDescendants && !wire.parentId) v.add(at('include_descendants'), 'needs parent_id')

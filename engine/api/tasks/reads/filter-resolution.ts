@@ -29,6 +29,8 @@ export async function resolveFilter(
     assertFeatureEnabled(context, 'failureCauses', 'filter.cause_id')
   if (filter.retryingKinds !== undefined)
     assertFeatureEnabled(context, 'retryingKinds', 'filter.retrying_kinds')
+  if (filter.awaitedSignal !== undefined)
+    assertFeatureEnabled(context, 'signals', 'filter.awaited_signal')
   const parentNumber = await readParentNumber(context, namespace, filter, call)
   // Add nothing until all nodes are upgraded. An older leader would ignore the two flags below, so
   // a bulk operation would apply them on only some shards.

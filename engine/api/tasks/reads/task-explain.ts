@@ -1,6 +1,7 @@
 // Writes the sentences with which ExplainTask says why a task has or has not run. They describe the
 // task's history first, and then what it is waiting for.
 
+import { findNeededClient } from '#engine/api/request/step-clients'
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { readKeyRecord, pauseInForce } from '#engine/catalog/key-record'
 import { isPaused } from '#engine/catalog/queue-record'
@@ -193,7 +194,12 @@ export function explainCurrentState(task: TaskRecord, moment: TaskCircumstances)
     case 'PENDING':
       return [explainPending(task), ...explainPause(moment.pause), ...explainLimits(task)]
     case 'RETRYING':
-      return [explainRetrying(task), ...explainPause(moment.pause), ...explainLimits(task)]
+      return [
+        explainRetrying(task),
+        ...explainSignalsInBackoff(task),
+        ...explainPause(moment.pause),
+        ...explainLimits(task),
+      ]
     case 'READY':
       return [explainReady(task, moment), ...explainLimits(task)]
     case 'CLAIMED':
@@ -250,6 +256,7 @@ const stepsNamedMax = 3
 
 function explainSuspension(waits: readonly StepRecord[]): Explanation {
   const parts = waits.slice(0, stepsNamedMax).map(({ name, kind, task, endedAtMs }) => {
+    if (kind === 'SIGNAL') return describeSignalWait(name, endedAtMs)
     const what =
       kind === 'SLEEP' ? `sleeps until ${iso(endedAtMs)}` : `waits for task ${idOf(task)}`
     return `its step ${JSON.stringify(name)} ${what}`
@@ -265,7 +272,20 @@ function describeRequestedWait({ attempts }: TaskRecord): string | undefined {
     : `the wait of ${describeDuration(askedMs)} that its target asked for`
 }
 
-const stepsNeedClient = '; its stored steps need a client of 0.10.0 or later'
+function describeSignalWait(name: string, untilMs: number): string {
+  return `it waits for the signal ${JSON.stringify(name)} until ${iso(untilMs)}`
+}
+
+/** A job that waits for the retry of one branch may wait for a signal in another. */
+function explainSignalsInBackoff(task: TaskRecord): Explanation[] {
+  const waits = listWaitingSteps(task).filter(({ kind }) => kind === 'SIGNAL')
+  return isSuspended(task) || waits.length === 0 ? [] : [explainSuspension(waits)]
+}
+
+function describeNeededClient(task: TaskRecord): string {
+  const needed = findNeededClient(task)
+  return needed ? `; its ${needed.what} need a client of ${needed.release} or later` : ''
+}
 
 function explainReady(task: TaskRecord, moment: TaskCircumstances): Explanation {
   const { pause, hold, workers = [] } = moment
@@ -297,7 +317,7 @@ function explainReady(task: TaskRecord, moment: TaskCircumstances): Explanation 
         `it waits for its turn${hold.ahead === undefined ? '' : describeTaskAhead(hold.ahead)}`,
       )
     case 'NO_WORKER':
-      return since(describeWorkerWait(task, workers) + (task.extra?.steps ? stepsNeedClient : ''))
+      return since(describeWorkerWait(task, workers) + describeNeededClient(task))
     case 'ARCHIVE':
       return since(
         'it runs at most once and was just changed, so it waits until the continuous backup has ' +

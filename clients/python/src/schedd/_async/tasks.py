@@ -21,6 +21,7 @@ from schedd.models import (
     Explanation,
     JobStep,
     LogLine,
+    SignalOutcome,
     Task,
     TaskFilter,
     TaskResult,
@@ -212,6 +213,15 @@ class AsyncTasks:
         """Makes a waiting task due now."""
         answer = await self._post_action(task_id, "run", {"etag": etag}, request_id)
         return decode(Task, answer.get("task"))
+
+    async def signal(
+        self, task_id: str, name: str, json: str, *, request_id: Optional[str] = None
+    ) -> SignalOutcome:
+        """Gives a job's step `name` its result as JSON text. A job's handle takes a value."""
+        fields = {"name": name, "value": json}
+        answer = await self._post_action(task_id, "signal", fields, request_id)
+        outcome: SignalOutcome = answer["outcome"].removeprefix("SIGNAL_OUTCOME_")
+        return outcome
 
     async def retry(
         self,

@@ -53,7 +53,7 @@ class Declaration:
         canonical = json.dumps([self._resources, self._jobs], sort_keys=True, separators=(",", ":"))
         self._revision = hashlib.sha256(canonical.encode()).hexdigest()[:16]
         self.labels = {"schedd/application": name, "schedd/revision": self._revision}
-        self.labels["schedd/steps"] = "1"
+        self.labels["schedd/steps"] = "2"
         """The worker's labels, from which the server learns which revisions are still running."""
         self._logged: set[str] = set()
 

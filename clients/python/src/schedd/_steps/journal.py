@@ -30,6 +30,9 @@ class StepJournal:
         """Gives a step its unique name, and finds what is stored under it."""
         if not isinstance(given, str) or not 0 < len(given.encode()) <= NAME_BYTES_MAX:
             raise InvalidStep(repr(given), f"its name must have 1 to {NAME_BYTES_MAX} bytes")
+        if kind == "SIGNAL" and given in self._uses:
+            why = "a signal needs a name of its own, which its sender knows; put the round into it"
+            raise InvalidStep(given, why)
         name = self._number(given, ticket)
         stored = self._list[self._positions[name]] if name in self._positions else None
         self.step_count += stored is None

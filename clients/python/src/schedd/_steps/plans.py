@@ -60,7 +60,7 @@ class StepPlans:
 
     def take(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
         """Plans a whole step. It raises StepPending if the step has no answer in this pass."""
-        ticket.is_wait = kind in ("SLEEP", "CALL")
+        ticket.is_wait = kind in ("SLEEP", "CALL", "SIGNAL")
         self.order.open(ticket)
         try:
             if self.flow.begin(ticket):
@@ -127,6 +127,21 @@ class StepPlans:
             span = max(until, timedelta()) if isinstance(until, timedelta) else until
             time = {"sleep": encode(timedelta, parse_duration(span, "until"), "until")}
         yield Request("saveStep", {"name": name, **time})
+        raise StepPending
+
+    def wait_for(
+        self, hint: object, timeout: Duration, ticket: Ticket, name: str, stored: Optional[JobStep]
+    ) -> Plan:
+        codec = _build_step_codec(name, hint)
+        if stored is not None:
+            # A wait that has timed out is stored without a result.
+            return codec.load(parse_json(stored.result.encode()), "") if stored.result else None
+        if not self._task._assignment.accepts_signal_waits:
+            when = 'after "schedctl cluster finalize"'
+            raise RuntimeError(f"signals need a cluster of 0.11.0 or later, {when}")
+        span = max(timeout, timedelta()) if isinstance(timeout, timedelta) else timeout
+        encoded = encode(timedelta, parse_duration(span, "timeout"), "timeout")
+        yield Request("saveStep", {"name": name, "signalTimeout": encoded})
         raise StepPending
 
     def call(
@@ -253,6 +268,10 @@ def _build_result_codec(name: str, function: Callable[..., object]) -> Codec:
     # Some callables, such as built-in functions, cannot have annotations.
     with contextlib.suppress(TypeError):
         hint = resolve_annotations(function).get("return", Any)
+    return _build_step_codec(name, hint)
+
+
+def _build_step_codec(name: str, hint: object) -> Codec:
     try:
         return build_codec(hint, is_result=True)
     except TypeError as error:

@@ -14,12 +14,13 @@ from schedd._sync.client import Client
 from schedd._blocking import sleep
 from schedd._clock import monotonic
 from schedd._durations import Duration, parse_duration
-from schedd._errors import SchedulerError
+from schedd._errors import SchedulerError, invalid_argument
 from schedd._jobs.calls import Receipt, Submission, WorkerTraceback, build_job_failure, job_name_of
-from schedd._jobs.codecs import TypeMismatch
+from schedd._jobs.codecs import TypeMismatch, build_codec
 from schedd._jobs.signature import Signature
 from schedd._results import TaskUpdate
-from schedd.models import GroupProgress, Task, TaskState
+from schedd._values.json_text import parse_json, serialize_json
+from schedd.models import GroupProgress, SignalOutcome, Task, TaskState
 
 R_co = TypeVar("R_co", covariant=True)
 
@@ -110,6 +111,24 @@ class Handle(Generic[R_co]):
             if error.code != "TASK_NOT_FOUND":
                 raise
             return False
+
+    def signal(
+        self, name: str, value: object = True, value_type: object = None
+    ) -> SignalOutcome:
+        """Gives a value to the job's `step.wait_for(name)`, even if the job has yet to reach that.
+
+        The value is checked against `value_type`, which is by default its own class. The first
+        signal of a name is "DELIVERED", and later ones are "REPEATED". After the wait's timeout or
+        the job's end, it is "TOO_LATE".
+        """
+        try:
+            codec = build_codec(value_type or type(value), is_result=True)
+            text = serialize_json(codec.dump(value, ""))
+            codec.load(parse_json(text), "")
+        except (TypeError, TypeMismatch) as error:
+            raise invalid_argument("value", f"does not fit: {error}") from None
+        self._read()
+        return self._client.tasks.signal(self.id, name, text.decode())
 
     def progress(self) -> Optional[GroupProgress]:
         """Counts the jobs that this job has started or, if there are none, that it waits for."""

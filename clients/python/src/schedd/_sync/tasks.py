@@ -22,6 +22,7 @@ from schedd.models import (
     Explanation,
     JobStep,
     LogLine,
+    SignalOutcome,
     Task,
     TaskFilter,
     TaskResult,
@@ -213,6 +214,15 @@ class Tasks:
         """Makes a waiting task due now."""
         answer = self._post_action(task_id, "run", {"etag": etag}, request_id)
         return decode(Task, answer.get("task"))
+
+    def signal(
+        self, task_id: str, name: str, json: str, *, request_id: Optional[str] = None
+    ) -> SignalOutcome:
+        """Gives a job's step `name` its result as JSON text. A job's handle takes a value."""
+        fields = {"name": name, "value": json}
+        answer = self._post_action(task_id, "signal", fields, request_id)
+        outcome: SignalOutcome = answer["outcome"].removeprefix("SIGNAL_OUTCOME_")
+        return outcome
 
     def retry(
         self,

@@ -36,6 +36,7 @@ class Assignment:
     step_scope: str = ""
     accepts_running_steps: bool = False
     accepts_step_sequence: bool = False
+    accepts_signal_waits: bool = False
 
     @property
     def comparable_form(self) -> str:

@@ -100,7 +100,10 @@ class Run:
         flight, key = decode(InFlightAttempt, attempt), record.task_id
         steps = [decode(JobStep, one) for one in record.steps.values()]
         scope = f"{key} {task.create_time}"
-        return WorkerTask(Assignment(task, flight, key, is_last, steps=steps, step_scope=scope))
+        assignment = Assignment(
+            task, flight, key, is_last, steps=steps, step_scope=scope, accepts_signal_waits=True
+        )
+        return WorkerTask(assignment)
 
     def _find_attempts_max(self, record: Record) -> Optional[int]:
         """Returns the number of attempts that the task or its queue states, if one does."""

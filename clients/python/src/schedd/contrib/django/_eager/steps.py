@@ -1,4 +1,4 @@
-"""Stores the steps of a job in eager mode, where a sleep ends at once."""
+"""Stores the steps of a job in eager mode, where sleeps end and signals time out at once."""
 
 import base64
 
@@ -12,7 +12,8 @@ def save_step(record: Record, fields: Json) -> None:
     if fields.get("uncaught"):
         return
     name, failure = fields["name"], fields.get("failure")
-    step = record.steps.setdefault(name, {"name": name, "kind": "STEP_KIND_SLEEP"})
+    kind = "STEP_KIND_SIGNAL" if "signalTimeout" in fields else "STEP_KIND_SLEEP"
+    step = record.steps.setdefault(name, {"name": name, "kind": kind})
     step["state"] = COMPLETED
     if failure or "result" in fields:
         step.update(kind="STEP_KIND_RUN", attemptCount=step.get("attemptCount", 0) + 1)

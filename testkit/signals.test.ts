@@ -1,0 +1,190 @@
+// Tests how signals meet the rest of the product: sleeps, pauses, edits, repairs, limits and
+// filters. The model in test-cluster/steps tests them under faults, and in every client.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { z } from 'zod'
+import { application, type Job, job, NonRetryableError } from '#sdk'
+import { dayMs, startMs, startRecordingCluster } from './testing/recorded-cluster.ts'
+
+const schema = z.object({ by: z.string() })
+const ada = { by: 'ada' }
+
+async function working(t: TestContext, ...jobs: Job[]) {
+  const cluster = await startRecordingCluster(t, { shards: 2 })
+  await cluster.schedd.work(application({ name: 'shop', jobs }), { log() {}, onHandlerError() {} })
+  const listSteps = async (id: string): Promise<string> =>
+    (await cluster.client.getTaskSteps(id)).map(({ name, state }) => `${name} ${state}`).join(', ')
+  return { ...cluster, listSteps }
+}
+
+/** With the input `broken`, the job fails before its wait until it has been redriven. */
+const defineReview = () =>
+  job('review', {
+    async run(input: string, { step, task }) {
+      if (input === 'broken' && task.redriveCount === 0) throw new NonRetryableError('broken')
+      return (await step.waitFor('approval', { timeout: '3d', schema }))?.by ?? 'nobody'
+    },
+  })
+
+const listCodes = (response: { readonly warnings: readonly { code: string }[] }): string[] =>
+  response.warnings.map(({ code }) => code)
+
+test('SIGNAL-1: a repeated approval does not end the cooling-off after it', async (t) => {
+  const paidDays: number[] = []
+  const payout = job('payout', {
+    async run(_: void, { step }): Promise<void> {
+      if (!(await step.waitFor('approval', { timeout: '3d' }))) return
+      await step.sleep('cooling-off', '14d')
+      await step.run('pay', () => paidDays.push((clock.now().getTime() - startMs) / dayMs))
+    },
+  })
+  const { clock, listSteps } = await working(t, payout)
+  const handle = await payout.enqueue()
+  await clock.advance('1d')
+  assert.equal(await handle.signal('approval'), 'DELIVERED')
+  await clock.advance('3s')
+  assert.equal(await handle.signal('approval'), 'REPEATED')
+  await assert.rejects(handle.signal('cooling-off'), /waits for no signal/)
+  await clock.advance('13d')
+  assert.equal(await listSteps(handle.id), 'approval COMPLETED, cooling-off WAITING')
+  await clock.advance('2d')
+  assert.deepEqual(paidDays, [15])
+  assert.equal(await handle.signal('approval'), 'REPEATED')
+  assert.equal(await handle.signal('other'), 'TOO_LATE')
+})
+
+test('SIGNAL-3: the time of a signal decides, although a pause outlasts the timeout', async (t) => {
+  const review = defineReview()
+  const { clock, client, listSteps } = await working(t, review)
+  const [punctual, late] = [await review.enqueue(''), await review.enqueue('')]
+  await clock.advance('1d')
+  await client.queues.pause('default')
+  assert.equal(await punctual.signal('approval', ada), 'DELIVERED')
+  await clock.advance('3d')
+  assert.equal(await late.signal('approval', ada), 'TOO_LATE')
+  await client.queues.resume('default')
+  await clock.advance('1m')
+  assert.deepEqual([await punctual.result(), await late.result()], ['ada', 'nobody'])
+  assert.equal(await listSteps(late.id), 'approval TIMED_OUT')
+})
+
+test('an operator finds a waiting job, and running it by hand does not end its wait', async (t) => {
+  const review = defineReview()
+  const { clock, client } = await working(t, review)
+  const [handle, cancelled] = [await review.enqueue(''), await review.enqueue('')]
+  await clock.advance('1m')
+  await cancelled.cancel()
+  await handle.runNow()
+  await clock.advance('1m')
+  const explanations = await client.explainTask(handle.id)
+  assert.match(
+    explanations.map(({ message }) => message).join(),
+    /signal "approval" until 2030-01-04/,
+  )
+  assert.equal((await client.countTasks({ awaitedSignal: 'approval' })).count, 1)
+  assert.equal((await client.countTasks({ awaitedSignal: 'other' })).count, 0)
+  assert.equal(
+    (await client.countTasks({ states: ['RETRYING'], retryingKinds: ['WAITING'] })).count,
+    1,
+  )
+  await clock.advanceToTimeout(handle.id)
+  assert.equal(clock.now().getTime(), startMs + 3 * dayMs)
+  assert.equal(await handle.result(), 'nobody')
+  await assert.rejects(clock.advanceToTimeout(handle.id), /waits for no signal/)
+})
+
+test('a signal wins a race against a call at once', async (t) => {
+  const slow = job('slow', { run: (_: void, { step }) => step.sleep('rest', '1d') })
+  const race = job('race', {
+    run: (_: void, { step }) =>
+      Promise.race([step.call('slow', slow.with()), step.waitFor('stop', { timeout: '3d' })]),
+  })
+  const { clock, client } = await working(t, slow, race)
+  const handle = await race.enqueue()
+  await clock.advance('1m')
+  await handle.signal('stop', false)
+  await clock.advance('1ms')
+  assert.equal((await client.getTask(handle.id)).state, 'COMPLETED')
+  assert.equal(await handle.result(), false)
+})
+
+test('an early signal outlasts an edit and a rerun, and whatever drops it warns', async (t) => {
+  const review = defineReview()
+  const { clock, client, listSteps } = await working(t, review)
+  const signal = (id: string) => review.handle(id).signal('approval', ada)
+  for (const id of ['edited', 'renewed']) {
+    await review.enqueue('', { id, in: '1h' })
+    await signal(id)
+  }
+  assert.equal(await listSteps('edited'), 'approval EARLY')
+  await review.enqueue('other', { id: 'edited', ifExists: 'replace' })
+  const dead = ['rerun', 'afresh', 'replaced', 'bulk']
+  for (const id of dead) await review.enqueue('broken', { id })
+  await clock.advance('1m')
+  for (const id of dead) assert.equal(await signal(id), 'DELIVERED')
+  await client.rerunTask('rerun')
+
+  const overrides = { newIdempotencyKey: true }
+  const task = { target: { worker: { handler: 'review' } }, payload: Buffer.from('""') }
+  const debounced = {
+    ...task,
+    dedupe: { key: 'one', onConflict: 'DEDUPE_CONFLICT_DEBOUNCE' },
+  } as const
+  const first = await client.call('CreateTask', { task: debounced })
+  await clock.advance('1m')
+  await client.signalTask(first.task?.taskId ?? '', 'later', '1')
+  for (const response of [
+    await client.call('UpdateTask', { task: { taskId: 'renewed' }, ...overrides }),
+    await client.call('RedriveDeadLetter', { taskId: 'afresh', overrides }),
+    await client.call('CreateTask', {
+      task: { ...task, taskId: 'replaced', ifExists: 'IF_EXISTS_REPLACE' },
+    }),
+    await client.call('BatchCreateTasks', { tasks: [debounced] }),
+  ])
+    assert.deepEqual(listCodes(response), ['SIGNALS_DROPPED'])
+  const { operation } = await client.call('RedriveDeadLetters', { queueId: 'default', overrides })
+  await clock.advance('4d')
+  const ended = await client.call('GetOperation', { operationId: operation?.operationId ?? '' })
+  assert.match(JSON.stringify(ended), /SIGNALS_DROPPED/)
+  for (const id of ['edited', 'rerun']) assert.equal(await review.handle(id).result(), 'ada')
+  for (const id of ['renewed', 'afresh', 'replaced'])
+    assert.equal(await review.handle(id).result(), 'nobody')
+})
+
+test('a signal that no job could use is refused, and a mistake makes a dead letter', async (t) => {
+  const review = defineReview()
+  const loop = job('loop', {
+    async run(_: void, { step }) {
+      while (!(await step.waitFor('answer', { timeout: '1s' })));
+    },
+  })
+  const { clock, client } = await working(t, review, loop)
+  const [handle, looping] = [await review.enqueue(''), await loop.enqueue()]
+  for (const value of [null, undefined, Number.NaN])
+    await assert.rejects(handle.signal('approval', value), { code: 'INVALID_ARGUMENT' })
+  // @ts-expect-error The schema gives the value its type.
+  await assert.rejects(handle.signal('approval', { by: 7 }, { schema }), /does not fit: by/)
+  await assert.rejects(client.signalTask(handle.id, 'approval', 'yes'), /must be JSON/)
+  await assert.rejects(client.signalTask('unknown', 'approval', '1'), { code: 'TASK_NOT_FOUND' })
+  const ordered = await review.enqueue('', { orderingKey: 'one', in: '1d' })
+  await assert.rejects(ordered.signal('approval', ada), /cannot wait for a signal/)
+  await handle.signal('large', 'x'.repeat(200_000))
+  await assert.rejects(handle.signal('larger', 'x'.repeat(200_000)), /256 KiB/)
+  await handle.signal('approval', { by: 7 })
+  await clock.advance('1m')
+  await assert.rejects(handle.result(), /approval is invalid: its result does not fit/)
+  await assert.rejects(looping.result(), /a signal needs a name of its own/)
+})
+
+test('SIGNAL-2: only a retry of the first request is told again that it was delivered', async (t) => {
+  const review = defineReview()
+  const { client } = await working(t, review)
+  const { id } = await review.enqueue('', { in: '1h' })
+  const send = (requestId: string) => client.signalTask(id, 'approval', '1', { requestId })
+  assert.deepEqual(
+    [await send('a'), await send('b'), await send('a')],
+    ['DELIVERED', 'REPEATED', 'DELIVERED'],
+  )
+})
