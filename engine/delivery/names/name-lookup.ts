@@ -42,6 +42,11 @@ export interface Resolve {
   (hostname: string, resolved: Resolved, onLate?: LateAnswer): void
   /** Tells a resolver with a cache that none of the name's addresses took a connection. */
   readonly expire?: ((hostname: string) => void) | undefined
+  /**
+   * Returns a promise if a caller would have to wait for other names' lookups. It is fulfilled when
+   * this name's turn has come. A resolver with a cache begins the lookup to find that out.
+   */
+  readonly awaitTurn?: (hostname: string) => Promise<void> | undefined
 }
 
 export interface NameLookupOptions extends DnsOptions {
@@ -85,6 +90,8 @@ export class NameLookup {
   readonly #fallback: SystemFallback
   /** Whether the name servers responded to each name's last search. */
   readonly #ranks = new Map<string, Rank>()
+  /** The searches that wait for a place, by name. */
+  readonly #turns = new Map<string, Promise<void>>()
 
   constructor(options: NameLookupOptions) {
     const max = options.systemLookupsMax
@@ -93,7 +100,11 @@ export class NameLookup {
     this.#fallback = new SystemFallback((name) => this.#callSystem(name), Math.max(2, max - 1))
   }
 
-  readonly resolve: Resolve = (hostname, resolved, onLate) => {
+  readonly resolve: Resolve = Object.assign(this.#resolve.bind(this), {
+    awaitTurn: (hostname: string) => this.#turns.get(hostname.toLowerCase()),
+  })
+
+  #resolve(hostname: string, resolved: Resolved, onLate?: LateAnswer): void {
     void this.#find(hostname.toLowerCase(), onLate).then(
       ({ addresses, ttlMs }) => {
         countNetworkEvent('nameFound')
@@ -112,8 +123,14 @@ export class NameLookup {
     if (listed !== undefined) return { addresses: sortAddresses(listed, settings) }
     if (settings.needsSystem(name)) return await this.#askSystem(name)
     const { clock } = this.#options
-    const place = this.#searches.enter(this.#ranks.get(name) ?? 'UNKNOWN')
-    if (!place.hasStarted) await place.started
+    const rank = this.#ranks.get(name) ?? 'UNKNOWN'
+    const place = this.#searches.enter(rank)
+    if (!place.hasStarted) {
+      // The attempts at a dead name must keep failing, or its circuit breaker would never open.
+      if (rank !== 'FAILING') this.#turns.set(name, place.started)
+      await place.started
+      this.#turns.delete(name)
+    }
     const untilMs = clock.monotonicMs() + queryTimeoutMs
     const progress = { isIpv4Overdue: false }
     const search = this.#search(name, settings, progress)

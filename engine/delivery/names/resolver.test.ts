@@ -14,7 +14,7 @@ import { lookupLimits, NameLookup, type NameLookupOptions } from './name-lookup.
 import { type NameSources, parseNameSettings } from './name-settings.ts'
 import { readNetworkCount } from '../network-counters.ts'
 import { createResolver, resolverLimits, setDefaultResolver } from './resolver.ts'
-import { rawServer, until } from '../testing/test-servers.ts'
+import { buildAttempt, rawServer, report, testExecutor, until } from '../testing/test-servers.ts'
 
 const plainMachine: NameSources = {
   hosts: '',
@@ -61,7 +61,7 @@ async function setUp(t: TestContext, zone: Zone, options: Partial<NameLookupOpti
     new Promise((done) => {
       resolver(name, (error, all) => done(error?.code ?? all.map((one) => one.address).join(' ')))
     })
-  return { server, machine, ask, pass, timers, resolver }
+  return { server, machine, ask, pass, timers, resolver, resolve }
 }
 
 /** Stands for a system whose lookups last until the test ends them, with an address or without. */
@@ -151,6 +151,23 @@ test('a flood of dead names is bounded, and others pass it (NAME-1)', async (t) 
   await until(() => deadAsked.size === 2 * lookupLimits.searchesMax.UNKNOWN)
   deadReply = 'NXDOMAIN'
   pass(queryTimeoutMs)
+  await Promise.all(dead)
+})
+
+test('a webhook loses no attempt while its lookup waits for a place (REUSE-3)', async (t) => {
+  const { ask, pass, resolve } = await setUp(t, (name) =>
+    name.startsWith('dead') ? 'SILENCE' : { addresses: ['127.0.0.1'] },
+  )
+  const { port } = await rawServer(t, (socket) => socket.end('HTTP/1.1 204 No Content\r\n\r\n'))
+  const executor = testExecutor(t, { resolve, connectionsPerOrigin: 1 })
+  const send = (timeoutMs: number) =>
+    report(executor, buildAttempt(`http://shop.test:${port}/`, { timeoutMs }))
+  const length = lookupLimits.searchesMax.UNKNOWN
+  const dead = Array.from({ length }, (_, n) => ask(`dead${n}.test`))
+  const hurried = await send(20)
+  const patient = send(60_000)
+  pass(queryTimeoutMs)
+  assert.deepEqual([hurried.outcome, (await patient).outcome], ['NOT_SENT', 'SUCCEEDED'])
   await Promise.all(dead)
 })
 

@@ -96,14 +96,23 @@ export function createResolver(options: {
     // The callback is always asynchronous, because the caller may not be ready for it yet.
     if (addresses !== undefined) process.nextTick(resolved, null, addresses)
     else if (lookup !== undefined) lookup.callers.push(resolved)
-    else
-      startLookup(
-        hostname,
-        resolved,
-        known?.mayBeStale && overdueMs < staleMsMax ? known : undefined,
-      )
+    else startLookup(hostname, resolved, findUsable(hostname))
   }
-  return Object.assign(resolve, { expire })
+
+  /** Returns the name's answer if it is fresh, or may serve while its refresh is slow (NAME-4). */
+  function findUsable(hostname: string): Answer | undefined {
+    const known = answers.get(hostname)
+    const overdueMs = clock.monotonicMs() - (known?.untilMs ?? -Infinity)
+    return overdueMs < (known?.mayBeStale ? staleMsMax : 0) ? known : undefined
+  }
+
+  function awaitTurn(hostname: string): Promise<void> | undefined {
+    if (options.resolve.awaitTurn === undefined || findUsable(hostname)) return undefined
+    if (!lookups.has(hostname)) startLookup(hostname, () => {}, undefined)
+    return options.resolve.awaitTurn(hostname)
+  }
+
+  return Object.assign(resolve, { expire, awaitTurn })
 }
 
 /** Returns a resolver for this machine. Records expire in real time, even in tests. */

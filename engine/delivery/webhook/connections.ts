@@ -9,8 +9,8 @@
 //       attempt, or else `perOriginMax`.
 //   DELIVERY-4. At most `idleMax` connections are idle in total; the longest idle is closed first.
 //   DELIVERY-5. A connection that failed in any way carries no further attempt.
-//   REUSE-3. An attempt's timeout starts with its own handshake or request. If it waits too long
-//       for that, it is given back, and does not count.
+//   REUSE-3. An attempt's timeout starts with its own name lookup, handshake or request. If it
+//       waits too long for that, it is given back, and does not count.
 //   REUSE-4. A connection is retired once its address is no longer among those of its host. An aged
 //       connection is not used before that has been checked.
 //   REUSE-10. One address has at most `earlyPerAddressMax` unused connections that were opened
@@ -34,7 +34,10 @@ const revisitMs = 50
 const closingMs = 100
 /** An early handshake that has not started after this time comes too late for its peak. */
 const earlyWaitMsMax = 15_000
-/** Each may hold one of Apache's 150 workers until its first request, and every node opens them. */
+/**
+ * The most unused early connections to one address. Each may hold one of the server's workers until
+ * its first request. Apache has 150 by default, and every node opens its own connections.
+ */
 export const earlyPerAddressMax = 4
 
 interface PoolUser {
@@ -323,13 +326,21 @@ export class Connections {
 
   /** Opens a connection for the first waiting attempt, and returns whether it did. */
   private open(origin: Origin): boolean {
-    const { clock, policy } = this.options
+    const { clock, policy, resolve } = this.options
     const { first } = origin
     if (first === undefined || origin.connections.size >= this.limitOf(origin)) return false
     const nowMs = clock.monotonicMs()
     const mayAge = origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs)
     origin.remove(first)
-    this.addConnection(origin, mayAge, nowMs).send(first, nowMs)
+    const connection = this.addConnection(origin, mayAge, nowMs)
+    const send = (): void => {
+      if (first.isReported || connection.isClosed) this.replace(origin, connection)
+      else connection.send(first, clock.monotonicMs())
+    }
+    // Behind thousands of new names, the wait for a lookup can outlast the timeout (REUSE-3).
+    const turn = origin.hasHostName ? resolve?.awaitTurn?.(origin.destination.host) : undefined
+    if (turn === undefined) send()
+    else void turn.then(send)
     return true
   }
 
