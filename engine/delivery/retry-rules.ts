@@ -32,7 +32,11 @@ const throttling: readonly number[] = [429, 502, 503, 504]
 const gone = 410
 
 /** Applies the retry rules to a report, and returns the report that is to be stored. */
-export function evaluateRetryRules(policy: AttemptRules, report: AttemptReport): AttemptReport {
+export function evaluateRetryRules(
+  policy: AttemptRules,
+  report: AttemptReport,
+  { isRetryLast = false }: { readonly isRetryLast?: boolean } = {},
+): AttemptReport {
   // The attempt never started, or is still running.
   if (report.outcome === 'NOT_SENT' || report.outcome === 'ACCEPTED') return report
   // A shutdown or a lost lease interrupted the attempt. The target has not failed, so no rule
@@ -47,6 +51,9 @@ export function evaluateRetryRules(policy: AttemptRules, report: AttemptReport):
   if (rule === undefined) {
     const { snoozeMs = 0 } = policy.honoursRetryAfter ? report : {}
     if (snoozeMs > 0) return toSnoozed(report, Math.min(snoozeMs, policy.snoozeMaxMs))
+    // A receiver that is restarting looks like a stale connection (REUSE-5). It would refuse an
+    // immediate retry, so the last one waits for its backoff.
+    if (isStaleConnection(report) && !isRetryLast) return { ...capped, backoffMs: 0 }
     return applyDefaultRules(capped)
   }
   const judged = withAction(capped, rule.action)
@@ -100,7 +107,6 @@ function toSnoozed(report: AttemptReport, backoffMs: number): AttemptReport {
 
 function applyDefaultRules(report: AttemptReport): AttemptReport {
   const { outcome, status } = report
-  if (isStaleConnection(report)) return { ...report, backoffMs: 0 }
   if (outcome === 'FAILED_RETRYABLE' && throttling.includes(status)) {
     return { ...report, outcome: 'THROTTLED' }
   }

@@ -5,8 +5,9 @@
 //       So does a 2xx status whose headers are malformed. Finished work is not repeated just
 //       because the rest of its response could not be read.
 //   REUSE-5. If a connection that was idle closes right after our write, the attempt counts, but
-//       neither host nor node is blamed. The retry starts at once. It and the task's later attempts
-//       get new connections, so a request that crashes its receiver is retried with a backoff.
+//       neither host nor node is blamed. The retry starts at once, unless it is the last. It and
+//       the task's later attempts get new connections, so a request that crashes its receiver is
+//       retried with a backoff.
 
 import type { Dispatcher } from 'undici'
 import { assert, AssertionFailure, defined } from '#base/assert'
@@ -184,7 +185,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
       const why = `never sent: no token from ${this.tokenHost} within ${this.waitMs} ms`
       this.fail('FAILED_RETRYABLE', why, 'CONFIGURATION')
     } else if (this.stage === 'WAITING' && !this.owner.isAtLimit(this)) {
-      this.release(`this node was busy with other TLS handshakes for ${this.waitMs} ms`)
+      this.release(`this node was busy with other TLS handshakes or lookups for ${this.waitMs} ms`)
     } else if (this.stage === 'WAITING') {
       const why = `all connections to ${place} were busy for ${this.waitMs} ms`
       const isDefault = this.attempt.connectionsMax === undefined

@@ -262,7 +262,8 @@ export class ExecutorSession {
       })
     }
     const done: Done = (report) => {
-      const judged = evaluateRetryRules(rules, report)
+      const isRetryLast = attempt.attempt + 1 === attempt.maxAttempts
+      const judged = evaluateRetryRules(rules, report, { isRetryLast })
       ticket?.end(judged)
       this.recordLeaders(task, attempt, report)
       // The lease may have been lost meanwhile and the task granted again. Keep that newer attempt.
