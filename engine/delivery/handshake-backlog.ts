@@ -36,6 +36,7 @@ export class HandshakeBacklog {
     return Math.max(0, queuedHostsMax - this.#queuedCount - this.#reserved.size)
   }
 
+  /** An attempt that cannot be repeated also needs one if its warm origin has been idle. */
   needsHandshake(origin: string, isRepeatable: boolean, nowMs: number): boolean {
     const warm = this.#warm.get(origin)
     if (warm === undefined) return origin.startsWith('https:')

@@ -197,8 +197,10 @@ export class GrantPlanner {
   planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
     const { hosts, pauses, stealing } = this.#options
     const take = (count: number): TaskRecord[] => {
+      this.#handshakes?.beginRemote(count)
       this.#remoteLanes.begin(startedMs)
       const taken = this.#takeStartable(this.#remoteLanes, count, asOfMs)
+      this.#handshakes?.endRemote()
       hosts.markRemote(taken)
       return taken
     }

@@ -248,6 +248,14 @@ test('tasks that wait for a handshake obey a pause and a cancel, and outlast fai
     assert.deepEqual(scene.requests('cancelled'), [])
   }))
 
+test("idle nodes take over the tasks that wait for their leader's handshakes (LEADER-8)", () =>
+  playScene({ ...coldStart, nodes: 3, shards: 1 }, async (scene) => {
+    await scene.createTasks('t', 1_000, toColdHost)
+    const requests = await scene.awaitArrivals('t', 1_000)
+    const counts = [1, 2, 3].map((id) => requests.filter(({ node }) => node === id).length)
+    assert.ok(Math.min(...counts) > 200, `the nodes sent ${counts.join(', ')}`)
+  }))
+
 test('stale connections are retried at once on the same node, and open no breaker (REUSE-5)', () => {
   const seen = new Set<string>()
   const details = {
@@ -262,8 +270,11 @@ test('stale connections are retried at once on the same node, and open no breake
     await scene.pass(10)
     await scene.createTasks('t', 60, (at) => webhookTo('app', `${at}`))
     await scene.createTasks('once', 1, { deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE' })
+    const retryPolicy = { maxAttempts: 2 }
+    await scene.createTasks('last', 1, { ...webhookTo('app', 'last'), retryPolicy })
     await scene.pass(0.4)
     assert.deepEqual([scene.requests('t').length, scene.requests('once').length], [120, 1])
+    assert.equal(scene.requests('last').length, 1, 'a last attempt keeps its backoff')
     for (const [one, two] of Map.groupBy(scene.requests('t'), ({ url }) => url).values())
       assert.deepEqual([two?.attempt, two?.node], [2, one?.node])
   })

@@ -396,8 +396,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'stolen-while-there-is-room',
     rule: 'LEADER-8',
     file: 'engine/dispatch/executors/work-stealing.ts',
-    find: 'const ready = this.options.isFull() ? this.options.due().readyCount : 0',
-    replace: 'const ready = this.options.due().readyCount',
+    find: ' : runnableCount - readyCount',
+    replace: ' : runnableCount',
     effect: 'tasks take the long way though their leader has room',
   },
   {

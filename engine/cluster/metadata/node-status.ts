@@ -236,7 +236,7 @@ function buildShardReport({ replica }: LocalShard): ShardReport {
     dueMs: due.nextDueMs(false),
     live,
     storedBytes: estimateStoredBytes({ replica }),
-    ready: due.readyCount,
+    ready: due.runnableCount,
     leases: machine.leaseCount,
     awaited: machine.leaseCount - machine.sessionLeaseCount,
     digest: replica.stateHashes.latest,

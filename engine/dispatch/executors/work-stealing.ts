@@ -1,7 +1,7 @@
 // Work stealing, the leader's side: grants due tasks to idle nodes (node/executor/work-stealer.ts),
 // and answers them only after the grant is applied (LEADER-2).
-//   LEADER-8. Tasks go to other nodes only while this node's own slots are full: the local executor
-//       is the shortest path.
+//   LEADER-8. Tasks go to other nodes only while this node's own slots are full, or tasks wait for
+//       its TLS handshakes: the local executor is the shortest path.
 //   STEAL-6. A lease that its holder offers is released and granted again in one entry. Its task
 //       therefore keeps its place, its attempt and its permits, and pays no rate limit twice.
 
@@ -75,9 +75,12 @@ export class WorkStealingSource {
 
   /** True if more tasks are due than this node can run. */
   get hasBacklog(): boolean {
-    return (
-      this.options.handle.isLeader && this.options.due().readyCount > 0 && this.options.isFull()
-    )
+    return this.options.handle.isLeader && this.countSurplus() > 0
+  }
+
+  private countSurplus(): number {
+    const { runnableCount, readyCount } = this.options.due()
+    return this.options.isFull() ? runnableCount : runnableCount - readyCount
   }
 
   enqueueRequest(request: StealRequest, timeoutMs: number): Promise<StealAnswer> {
@@ -92,8 +95,7 @@ export class WorkStealingSource {
     if (this.calls.size === 0) return reports
     const calls = this.calls.takeAll()
     const wanted = calls.reduce((sum, { request }) => sum + request.count, 0)
-    const ready = this.options.isFull() ? this.options.due().readyCount : 0
-    const given = Math.min(ready, wanted, stealLimits.grantsPerEntryMax)
+    const given = Math.min(this.countSurplus(), wanted, stealLimits.grantsPerEntryMax)
     const moving = new Set<string>()
     const grants = calls.map((call) => {
       const part = wanted === 0 ? 0 : Math.ceil((given * call.request.count) / wanted)

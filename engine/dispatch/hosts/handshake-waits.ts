@@ -43,6 +43,7 @@ export class HandshakeWaits implements StartCondition {
   /** The cold origins of the grants that are planned or proposed. */
   readonly #planned: string[] = []
   #nowMs = 0
+  #isRemote = false
 
   constructor({ backlog, turns }: NodeHandshakes, shard: Contender, wakeIn: (ms: number) => void) {
     this.#wakeIn = wakeIn
@@ -59,6 +60,20 @@ export class HandshakeWaits implements StartCondition {
   begin(nowMs: number): void {
     this.#nowMs = nowMs
     this.#lanes.begin()
+  }
+
+  /**
+   * Releases tasks for a node that steals work. That node makes its own handshakes, so nothing is
+   * held back or reserved here until `endRemote`.
+   */
+  beginRemote(count: number): void {
+    const due = this.#shard.due()
+    this.#isRemote = true
+    if (this.waitingCount > 0) due.release(handshakeWaitList, count)
+  }
+
+  endRemote(): void {
+    this.#isRemote = false
   }
 
   waitListFor(task: TaskRecord, asOfMs: number): string | undefined {
@@ -106,8 +121,9 @@ export class HandshakeWaits implements StartCondition {
     this.#sweep()
   }
 
-  /** Returns undefined if the task needs no handshake. */
+  /** Returns undefined if the task needs no handshake of this node. */
   #findColdOrigin(task: TaskRecord, asOfMs: number): string | undefined {
+    if (this.#isRemote) return undefined
     const origin = idOf(hostOfTask(task))
     const { guarantee, retry } = task.definition
     const isRepeatable = guarantee === 'AT_LEAST_ONCE' && retry.maxAttempts !== 1

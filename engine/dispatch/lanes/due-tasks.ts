@@ -41,7 +41,7 @@ import {
 } from './queue-assignment.ts'
 import { ReadyLanes } from './ready.ts'
 import { agedShareOneIn } from './turns.ts'
-import { orderWaitList } from './wait-list.ts'
+import { handshakeWaitList, orderWaitList } from './wait-list.ts'
 
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
 const checkAheadMs = 1_000
@@ -70,6 +70,11 @@ export class DueTasks implements QueueListener {
 
   get readyCount(): number {
     return this.lanes.size
+  }
+
+  /** The number of tasks that wait only for this node's capacity: a slot or a TLS handshake. */
+  get runnableCount(): number {
+    return this.readyCount + this.lanes.parkedCount(handshakeWaitList)
   }
 
   /** Counts the timers that are due but have not been collected yet, including stale ones. */

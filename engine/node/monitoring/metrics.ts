@@ -21,7 +21,6 @@ import { MetricsPage, type Sample } from './metrics-page.ts'
 import { addQueueMetrics } from './metrics-queues.ts'
 import { createProblemMetrics } from './metrics-problems.ts'
 import { addRaftMetrics } from './metrics-raft.ts'
-import { handshakeWaitList } from '#engine/dispatch/lanes/wait-list'
 import type { SchedNode } from '../node.ts'
 
 export interface MetricsSources {
@@ -104,7 +103,7 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
   const sum = (read: (due: DueTasks) => number): number =>
     led.reduce((total, { replica }) => total + read(replica.due), 0)
   const tasks = sum(({ machine }) => machine.taskCount)
-  const ready = sum((due) => due.readyCount + due.lanes.parkedCount(handshakeWaitList))
+  const ready = sum((due) => due.runnableCount)
   const leases = sum(({ machine }) => machine.leaseCount)
   const own = sum(({ machine }) => machine.leasesOf(node.sessionId).length)
   const { running, forOthers, slots } = shards.executing.status()

@@ -292,7 +292,7 @@ export class ShardSet {
   private waitingCount(): number {
     let count = 0
     for (const { local } of this.shards.values()) {
-      if (local.handle.isLeader) count += local.replica.due.readyCount
+      if (local.handle.isLeader) count += local.replica.due.runnableCount
     }
     return count
   }
