@@ -20,12 +20,15 @@ for (const [obstacle, limits] of Object.entries(obstacles)) {
     playScene({ nodes: 1, shards: 4, cpuSlowdown: 6, answer }, async (scene) => {
       const dueMs = scene.nowMs + 30_000
       const scheduleTime = toTimestamp(dueMs)
+      // The wait list of this pause mixes the tasks of all queues.
+      const pausesCluster = limits.defaultKeyLimit !== undefined
+      if (pausesCluster) await scene.call('PauseCluster', {})
       for (const [queue, priority] of [
         ['sale', 9],
         ['news', 5],
       ] as const) {
         await scene.call('CreateQueue', { queue: { queueId: queue, ...limits } })
-        await scene.call('PauseQueue', { queueId: queue, until: scheduleTime })
+        if (!pausesCluster) await scene.call('PauseQueue', { queueId: queue, until: scheduleTime })
         const fields = { ...webhookTo('slow'), queue, priority, concurrencyKey: 'a' }
         await scene.createTasks(queue, priority === 9 ? 18_000 : 4_000, fields)
       }
@@ -33,6 +36,7 @@ for (const [obstacle, limits] of Object.entries(obstacles)) {
       await scene.createTasks('own', 20, { queue: 'sale' })
       const shards = [...(scene.cluster.machines[0]?.process?.node?.shards.locals.values() ?? [])]
       await scene.pass((dueMs - scene.nowMs) / 1_000)
+      if (pausesCluster) await scene.call('ResumeCluster', {})
       while (scene.requests('other').length < 20) await scene.pass(0.002)
       const unreadCount = shards.reduce(
         (sum, { replica: { due } }) => sum + due.readyCount + due.uncollectedCount(),

@@ -220,7 +220,7 @@ export class ReadyLanes {
     return parked.sizeOf({ type: 'queue', queue }) + parked.sizeOf({ type: 'permitted', queue })
   }
 
-  /** Counts the keys that were released from a wait list and are still in the ready lanes. */
+  /** Counts the keys that a wait list, other than a pause's, has released and that are ready. */
   releasedCount(waitList: string): number {
     return this.#lanes.sizeOf(releasedBy(waitList))
   }
@@ -259,9 +259,7 @@ export class ReadyLanes {
     const id = this.ids.find(key)
     const home = this.#homes.get(id)
     const { name, weight, flow } = this.#remove(id)
-    // A task that has only waited for its predecessor has no capacity reserved.
-    const origin = isWaitList(waitList, 'order') ? flow.origin : releasedBy(waitList)
-    this.add(key, home, { origin, key: name, weight })
+    this.add(key, home, { origin: buildNextOrigin(waitList, flow.origin), key: name, weight })
   }
 
   /** Takes a parked or ready key; returns whether it was either. */
@@ -406,7 +404,17 @@ class Lanes {
 
 /** Returns the wait list from which these tasks were released, or '' if there is none. */
 function findReleaser({ flow: { origin } }: KeyTasks): string {
-  return origin.type === 'released' ? origin.waitList : ''
+  return 'waitList' in origin ? origin.waitList : ''
+}
+
+/** Returns the origin with which a task returns from a wait list to the ready lanes. */
+function buildNextOrigin(waitList: string, parked: Origin): Origin {
+  const type = waitListTypeOf(waitList)
+  // A task that has only waited for its predecessor has no capacity reserved.
+  if (type === 'order') return parked
+  // If queues shared a flow, a task could pass the unread, more urgent ones of its own (TURN-7).
+  if (type === 'pause') return { type: 'resumed', waitList, queue: queueOfOrigin(parked) }
+  return releasedBy(waitList)
 }
 
 function releasedBy(waitList: string): Origin {
