@@ -47,7 +47,7 @@ interface LoaderSource extends TaskSource {
 
 export class DueIndexLoader {
   /** Whether the start's load is over, and any further backlog is that of a capped queue. */
-  hasRelisted = false
+  hasReloaded = false
   private readonly source: LoaderSource
   private loading: Promise<void> | undefined
   private closed = false
@@ -154,6 +154,9 @@ export class DueIndexLoader {
     const earlyMs = new Set(backlog.earlyMs)
     // A reload reads whole queues, since a stored timer may name another lane than its task has.
     const only = reloading && new Set(reloading.map(({ queue }) => queue))
+    // Without this, each reload would charge the coming tasks of the queue's other tenants again,
+    // until those were capped too.
+    const isInWheel = reloading && timers.createLookup()
     const add: Machine['addLoaded'] = (rows, queueIds) => {
       this.onProgress?.()
       for (const row of rows) {
@@ -163,7 +166,7 @@ export class DueIndexLoader {
         if (earlyMs.has(row.dueMs) || only?.has(queue) === false) continue
         if (row.kind === 'FIRE' && due.lanes.has(row.key))
           due.lanes.reconcile(row.key, buildShare(queue, row.extra))
-        else timers.loadOld(row, queueId)
+        else if (isInWheel?.(row, queue) !== true) timers.loadOld(row, queueId)
       }
     }
     const wantsMore = async (): Promise<boolean> => {

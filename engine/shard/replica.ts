@@ -235,7 +235,7 @@ export class ShardReplica implements StateMachine {
     if (accounts.length === 0) return
     const backlog = { untilMs: timers.boundMs, queues: [], earlyMs: [] }
     timers.beginBacklog([])
-    window.hasRelisted = true
+    window.hasReloaded = true
     // The latest of those timers reach the due index only with a flush.
     this.treatFailureAsFatal(
       this.waitUntilFlushed().then(() => this.loadBacklog(backlog, window, accounts)),
@@ -356,8 +356,8 @@ export class ShardReplica implements StateMachine {
 
   /** Whether some queues would have to wait for the disk if this replica were the leader. */
   get isLoading(): boolean {
-    // A capped queue goes on while it is relisted, and all replicas relist at about the same time.
-    return isLoadingTimers(this.current) && !this.window.hasRelisted
+    // A capped queue goes on while it is reloaded, and all replicas reload at about the same time.
+    return isLoadingTimers(this.current) && !this.window.hasReloaded
   }
 
   /** Whether many due tasks have yet to be loaded, or to reach their lines. */

@@ -232,3 +232,19 @@ test('BACKLOG-4: a queue gets no more memory by using more priorities', () =>
     }
     assert.equal(readUsage(scene), 0.94)
   }))
+
+test('BACKLOG-5: the reloads of a large tenant do not use up the share of a small one', () =>
+  playScene({ nodes: 1, shards: 1, backlog: budget }, async (scene) => {
+    const small = { target: { worker: { handler: 'receipt' } }, fairness: { key: 'small' } }
+    await scene.createTasks('soon', 20, { ...small, delay: duration(55_000) })
+    for (let round = 0; round < 3; round += 1) {
+      for (const part of ['listed', 'unlisted']) {
+        await scene.createTasks(`${part}${round}`, 75, { ...job, fairness: { key: 'big' } })
+        await scene.pass(1)
+      }
+      while ((await lease(scene, 'default', ['send'])).length > 0) await scene.pass(0.5)
+      assert.equal(readUsage(scene), 0.2)
+    }
+    await scene.createTasks('now', 1, small)
+    assert.deepEqual(await lease(scene, 'default', ['receipt']), ['now-0'])
+  }))

@@ -21,6 +21,7 @@ export interface Paging {
     readonly accounts: TaskAccounts
     evict(counts: Map<MemoryAccount, number>): void
     beginBacklog(queues: readonly string[]): void
+    createLookup(): (row: DueRow, queue: string) => boolean
     loadOld(row: DueRow, queueId?: string): void
     endBacklog(): void
     findFirstMaintenanceMs(): number

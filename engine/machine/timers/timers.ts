@@ -80,6 +80,12 @@ export class Timers {
     return this.#withheld ? [this.fire, this.#withheld.wheel] : [this.fire]
   }
 
+  /** Returns a test of whether a task's timer is listed now, and still is when it is tested. */
+  createLookup(): (row: DueRow, queue: string) => boolean {
+    const lookups = this.fireWheels.map((wheel) => wheel.createLookup())
+    return (row, queue) => lookups.some((has) => has(row, queue))
+  }
+
   /** Caps these accounts, and drops as many of their timers as it can deduct from the counts. */
   evict(counts: Map<MemoryAccount, number>): void {
     for (const account of counts.keys()) this.accounts.cap(account)
@@ -101,12 +107,17 @@ export class Timers {
     this.#withheld = { queues: new Set(queues), wheel: new TimingWheel() }
   }
 
-  /** Releases the withheld timers. Their wheel is usually far larger, so it replaces the other. */
+  /**
+   * Releases the withheld timers. Moving a million blocks the node for half a second, so the larger
+   * wheel stays. After a reload, that may be the one with another tenant's coming peak.
+   */
   endBacklog(): void {
-    const { wheel } = defined(this.#withheld, 'a backlog is loading')
+    const { wheel: withheld } = defined(this.#withheld, 'a backlog is loading')
+    const [smaller, wheel] =
+      withheld.size < this.fire.size ? [withheld, this.fire] : [this.fire, withheld]
     this.#withheld = undefined
     this.accounts.endReload()
-    this.fire.moveTo(wheel)
+    smaller.moveTo(wheel)
     this.#sweepAt.delete(this.fire)
     this.#sweepAt.set(wheel, Math.max(2 * wheel.size, this.#sweepFrom))
     this.fire = wheel

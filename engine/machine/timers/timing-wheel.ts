@@ -18,6 +18,7 @@ import { assert } from '#base/assert'
 import { type MeasuredTexts, plainText, TextColumn, type TextCodec } from '#base/compact/columns'
 import { type DueExtra, type DueRow, type TimerKind, timerKinds } from '../machine.ts'
 import type { MemoryAccount } from '../store/memory-accounts.ts'
+import { isSameRow } from '../tasks/task-rules.ts'
 import { TimerHeap } from './timer-heap.ts'
 
 /** A JavaScript array cannot list many more timers than these 67 million. */
@@ -222,6 +223,30 @@ export class TimingWheel {
       const dueMs = this.#dueOf(timer)
       if (dueMs >= fromMs && dueMs < untilMs && this.#owner[timer] !== undefined)
         yield this.#buildRow(timer)
+    }
+  }
+
+  /**
+   * Returns a test of whether one of the present timers equals a row, and is still in the wheel. A
+   * `Map` of millions would exhaust the heap, so this is a hash table with linear probing.
+   */
+  createLookup(): (row: DueRow, queue: string) => boolean {
+    const table = new Int32Array(2 * this.#count + 1).fill(none)
+    const hash = (number: number): number => (Math.imul(number, 0x9e3779b1) >>> 0) % table.length
+    for (let timer = 0; timer < this.#used; timer += 1) {
+      if (this.#owner[timer] === undefined) continue
+      let at = hash(this.#numberOf(timer))
+      while (table[at] !== none) at = (at + 1) % table.length
+      table[at] = timer
+    }
+    return (row, queue) => {
+      for (let at = hash(row.number); table[at] !== none; at = (at + 1) % table.length) {
+        const timer = table[at] as number
+        const owner = this.#owner[timer]
+        if (typeof owner !== 'object' || this.#numberOf(timer) !== row.number) continue
+        if (owner.queue === queue && isSameRow(this.#buildRow(timer), row)) return true
+      }
+      return false
     }
   }
 
