@@ -295,7 +295,7 @@ function randomDefinition(prng: Prng, nowMs: number): TaskDefinition {
   }
 }
 
-function randomResult(prng: Prng, lease: { number: number; token: number }): AttemptResult {
+export function randomResult(prng: Prng, lease: { number: number; token: number }): AttemptResult {
   return {
     task: lease.number,
     token: lease.token,
