@@ -89,11 +89,11 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     replica.listen({ touched: (touched) => this.waits.touched(touched) })
   }
 
-  /** The lines that this replica has formed as a leader. */
   get overflow(): ShardLimits['overflow'] | undefined {
     return this.options.limiter?.overflow
   }
 
+  /** The lines that this replica has formed as a leader. */
   get waiting(): ShardLimits['waiting'] | undefined {
     return this.options.limiter?.waiting
   }
