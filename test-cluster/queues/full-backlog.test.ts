@@ -172,7 +172,7 @@ test('BACKLOG-4: no task is lost if each node is killed during a cap', () =>
     assert.equal(await countLeases(scene), 18)
   }))
 
-test('BACKLOG-4: a relisting is no start, and loses nothing if a new cap cuts it short', () =>
+test('BACKLOG-4: a reload is no start, and loses nothing if a new cap cuts it short', () =>
   playCapped(1, {}, async (scene) => {
     await scene.createTasks('unlisted', 9, mail)
     const shards = scene.cluster.machines[0]?.process?.node?.shards ?? assert.fail()

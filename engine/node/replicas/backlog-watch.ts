@@ -25,7 +25,7 @@ const warningUsage = 0.7
  * The rule takes about a microsecond for each account. With many thousands, it therefore skips
  * ticks, unless the usage has grown by a tenth of the reserve.
  */
-const pacing = { restMsPerAccount: 0.02, usageStep: reserveShare / 10 } as const
+const pacing = { restMsPerAccount: 0.05, usageStep: reserveShare / 10 } as const
 /** A node that is short of memory reads this many records, to find tasks that no longer wait. */
 const staleSearch = { size: 256, everyMs: 60_000 } as const
 const namedQueuesMax = 20
