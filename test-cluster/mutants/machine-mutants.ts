@@ -325,7 +325,7 @@ export const machineMutants: readonly Mutant[] = [
     find: `this.memory.refundMoving(key)
     this.leave(key)`,
     replace: `this.memory.refundMoving(key)
-    leave(this.#ready, key)`,
+    if (this.waitListOf(key) === undefined) this.leave(key)`,
     effect: 'tasks that were cancelled in a paused queue pile up in memory',
   },
   {
