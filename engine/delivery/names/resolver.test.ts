@@ -180,6 +180,8 @@ test('dead names leave a fallback for half an answer, and then go last (NAME-6)'
   const { ask, pass } = await setUp(t, zone, { askSystem })
   const dead = ['dead1.test', 'dead2.test', 'dead3.test'].map(ask)
   pass(lookupLimits.fallbackAfterMs)
+  await until(() => calls.size > 0)
+  assert.equal(calls.size, 1, 'dead names take only one thread')
   const half = ask('half.test')
   await end('half.test', '192.0.2.1')
   assert.equal(await half, '192.0.2.1')
