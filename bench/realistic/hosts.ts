@@ -69,6 +69,9 @@ export function describeHandshakes(): Figure[] {
   const rows = lines.map((line) => line.split(' '))
   const repeatedCount = rows.length - new Set(rows.map(([host]) => host)).size
   const resumedCount = rows.filter(([, resumed]) => resumed === 'r').length
+  // nginx closes its connection after a 500, so each retry to a failing host needs another.
+  const healthy = rows.map(([host = '']) => host).filter((host) => host.startsWith('customer-'))
+  const perHealthyHost = healthy.length / new Set(healthy).size
   const byExchange = Map.groupBy(rows, ([, , exchange]) => exchange)
   return [
     ...[...byExchange].map(([name, { length }]) => ({
@@ -76,6 +79,7 @@ export function describeHandshakes(): Figure[] {
       value: length,
       unit: '',
     })),
+    { name: 'used connections for each healthy host', value: perHealthyHost, unit: '' },
     { name: 'repeated handshakes', value: repeatedCount, unit: '' },
     { name: 'resumed handshakes', value: resumedCount, unit: '' },
   ]
