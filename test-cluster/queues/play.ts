@@ -24,6 +24,7 @@ import {
   type WorkerSetup,
 } from './setup.ts'
 import { TenantPlayer } from './tenant-play.ts'
+import type { PauseSpan } from './tenant-rules.ts'
 import type { CrowdedSetup } from './tenant-setup.ts'
 
 /** Heartbeats carry the clocks, so the scene's usual slow ticks would make tasks late. */
@@ -131,6 +132,10 @@ class Player {
       .pause(afterMs)
       .then(act)
       .catch((error: unknown) => violations.push(String(error)))
+  }
+
+  noteClusterPause(span: PauseSpan): void {
+    for (const { id } of this.#setup.queues) this.#history.pauses.push({ ...span, queue: id })
   }
 
   #findTask(taskId: string): Task {

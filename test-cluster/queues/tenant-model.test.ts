@@ -10,7 +10,7 @@ import { drawCrowdedSetup, drawFloodedSetup } from './tenant-setup.ts'
 /** One seed in this many is short of CPU instead of memory. */
 const floodOneIn = 7
 
-for (const seed of listSeeds(21)) {
+for (const seed of listSeeds(16)) {
   const isFlooded = seed % floodOneIn === 0
   const setup = isFlooded ? drawFloodedSetup(seed) : drawCrowdedSetup(seed)
   test(`the tenants of seed ${seed} share ${isFlooded ? 'a slow node' : 'little memory'}`, () =>

@@ -4,6 +4,8 @@
 
 import { defined } from '#base/assert'
 import { createPrng, type Prng } from '#base/prng'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { namespaceOf } from '#machine'
 import {
   connectionRefused,
   type Scene,
@@ -15,8 +17,14 @@ import { VirtualStream } from '../sim/virtual-stream.ts'
 import { StreamingWorker } from '../sim/workload/streaming-worker.ts'
 import { duration } from '../sim/workload/wire.ts'
 import type { Report } from './rules.ts'
-import { backoffMs, promptMs, TenantRules } from './tenant-rules.ts'
-import { type Crowd, listTenantTasks, type Tenant, type TenantTask } from './tenant-setup.ts'
+import { backoffMs, type PauseSpan, promptMs, TenantRules } from './tenant-rules.ts'
+import {
+  type Crowd,
+  listTenantTasks,
+  type Pause,
+  type Tenant,
+  type TenantTask,
+} from './tenant-setup.ts'
 
 /** What the tenants need from the player of the model's own namespace. */
 interface Stage {
@@ -25,6 +33,7 @@ interface Stage {
   readonly calmFromMs: number
   readonly prng: Prng
   readonly sim: { pause(ms: number): Promise<void> }
+  noteClusterPause(span: PauseSpan): void
   spawn(afterMs: number, act: () => Promise<void>): void
 }
 
@@ -52,6 +61,8 @@ export class TenantPlayer {
   /** When each tenant's blocked backlog was first and last found to wait for memory. */
   readonly #shortages = new Map<Tenant, { fromMs: number; untilMs: number }>()
   #withinBudgetMs = 0
+  /** When each tenant was last charged for no more tasks than it had. */
+  readonly #chargedFairlyMs = new Map<Tenant, number>()
 
   constructor(scene: Scene, stage: Stage, crowd: Crowd, report: Report) {
     this.#scene = scene
@@ -85,9 +96,11 @@ export class TenantPlayer {
     for (const tenant of this.#crowd.tenants) {
       if (tenant.resumeMs !== undefined) stage.spawn(tenant.resumeMs, () => this.#resume(tenant))
     }
+    for (const pause of this.#crowd.pauses) stage.spawn(pause.atMs, () => this.#pause(pause))
     while (stage.nowMs < lengthMs) {
       await stage.sim.pause(roundMs)
       this.#checkMemory()
+      this.#checkCharges()
       await this.#checkWaits()
     }
     await this.#scene.waitUntil(() =>
@@ -139,12 +152,32 @@ export class TenantPlayer {
     await this.#scene.call('ResumeQueue', { namespace, queueId: 'main' })
   }
 
+  async #pause({ namespace, forMs, slowMs }: Pause): Promise<void> {
+    const [scene, stage] = [this.#scene, this.#stage]
+    const updateMask = { paths: ['paused'] }
+    const setPaused = (paused: boolean): Promise<unknown> =>
+      namespace === undefined
+        ? scene.call(paused ? 'PauseCluster' : 'ResumeCluster', {})
+        : scene.call('UpdateNamespace', { namespace: { namespace, paused }, updateMask })
+    const certain = { fromMs: Infinity, untilMs: Infinity }
+    const span = { namespace, certain, fromMs: stage.nowMs, untilMs: Infinity }
+    this.#rules.pauses.push(span)
+    await setPaused(true)
+    certain.fromMs = stage.nowMs
+    certain.untilMs = stage.nowMs + forMs
+    await stage.sim.pause(forMs)
+    await setPaused(false)
+    span.untilMs = stage.nowMs + slowMs
+    if (namespace === undefined) stage.noteClusterPause(span)
+  }
+
   /** A backlog arrives in forty calls, so that the nodes see it grow. */
   async #create({ namespace }: Tenant, all: TenantTask[]): Promise<void> {
     const callSize = Math.max(20, Math.ceil(all.length / 40))
     for (; all.length > 0; await this.#stage.sim.pause(100)) {
       const some = all.splice(0, callSize)
-      const request = { namespace, tasks: some.map(toWire), requestId: `create-${some[0]?.id}` }
+      const tasks = some.map((task) => toWire(task, this.#scene.nowMs - this.#stage.nowMs))
+      const request = { namespace, tasks, requestId: `create-${some[0]?.id}` }
       await this.#scene.waitUntil(async () => {
         const { results } = await this.#scene.call('BatchCreateTasks', request)
         for (const [at, task] of some.entries()) {
@@ -232,6 +265,33 @@ export class TenantPlayer {
       this.#report('memory', nowMs, `a node uses ${usage.toFixed(2)} times its budget`)
   }
 
+  /** A task that is listed twice uses up its tenant's share long before the node's budget. */
+  #checkCharges(): void {
+    const { nowMs, calmFromMs } = this.#stage
+    const accounts = this.#scene.cluster.machines
+      .flatMap(({ process }) => [...(process?.node?.shards.locals.values() ?? [])])
+      // A follower may keep a task that ended while its timer was being loaded.
+      .filter(({ handle }) => handle.status().role === 'leader')
+      .flatMap(({ replica }) => replica.machine.paging.timers.accounts.budgeted.list())
+    const byNamespace = Map.groupBy(accounts, ({ queue }) => namespaceOf(queue))
+    const unfinished = [...new Set(this.#tasks.values())].filter(
+      (one) =>
+        one.createMs <= nowMs && (this.#rules.waiting.has(one) || !this.#rules.hasStarted(one)),
+    )
+    const waiting = Map.groupBy(unfinished, ({ tenant }) => tenant)
+    for (const tenant of this.#crowd.tenants) {
+      const count = (byNamespace.get(tenant.namespace) ?? []).reduce(
+        (sum, one) => sum + one.count,
+        0,
+      )
+      const excess = count - (waiting.get(tenant)?.length ?? 0)
+      const sinceMs = Math.max(calmFromMs, this.#chargedFairlyMs.get(tenant) ?? 0)
+      if (excess <= 0) this.#chargedFairlyMs.set(tenant, nowMs)
+      else if (nowMs > sinceMs + 2 * promptMs)
+        this.#report('memory', nowMs, `${tenant.namespace} is charged for ${excess} tasks too many`)
+    }
+  }
+
   async #describeShortages(): Promise<string> {
     const { problems } = await this.#scene.call('ListProblems', { namespace: '-' })
     const shortages = problems.filter(({ problemId }) => problemId.endsWith('/backlog'))
@@ -284,6 +344,7 @@ export class TenantPlayer {
       const task = [...this.#rules.waiting.keys()].find(isAwaited)
       if (task === undefined) return
       this.#checkMemory()
+      this.#checkCharges()
       if (stage.nowMs < lastMs) continue
       const code = await this.#explain(task)
       return this.#report('stranded', lastMs, `${task.id} never started, and waits for ${code}`)
@@ -291,7 +352,7 @@ export class TenantPlayer {
   }
 }
 
-function toWire(task: TenantTask): SceneTask {
+function toWire(task: TenantTask, zeroMs: number): SceneTask {
   const { id, tenant, obstacle, queue, priority, userKey, fairnessKey } = task
   const isTroubled = ['hostRate', 'refusingHost', 'hangingHost'].includes(obstacle)
   const backoff = duration(backoffMs)
@@ -302,6 +363,7 @@ function toWire(task: TenantTask): SceneTask {
     target: tenant.hasJobs
       ? { worker: { handler: obstacle === 'absentWorker' ? 'absent' : 'served' } }
       : webhookTo(isTroubled ? 'troubled' : tenant.namespace, `hook?${id}`).target,
+    ...(task.dueMs > task.createMs && { scheduleTime: toTimestamp(zeroMs + task.dueMs) }),
     attemptTimeout: duration(tenant.hasJobs ? 600_000 : 3_000),
     retryPolicy: { minBackoff: backoff, maxBackoff: backoff, maxAttempts: 100 },
     ...(userKey && { [obstacle === 'orderingKey' ? 'orderingKey' : 'concurrencyKey']: userKey }),

@@ -4,6 +4,7 @@
 //   isolation    Only a backlog that exceeds its own share of the memory ever waits for memory.
 //   explanation  `task explain` names the true reason for every other wait.
 //   limit        No task starts against a pause or a limit.
+//   early        No task starts before it is due.
 
 import type { Report } from './rules.ts'
 import type { Obstacle, Tenant, TenantTask } from './tenant-setup.ts'
@@ -12,6 +13,7 @@ export const promptMs = 2_000
 export const backoffMs = 3_000
 
 const ofSickHost = ['CIRCUIT_OPEN', 'HOST_BUSY', 'RETRY_BACKOFF', 'IN_FLIGHT']
+const ofWidePause = ['CLUSTER_PAUSED', 'NAMESPACE_PAUSED']
 const trueReasons: Readonly<Record<Obstacle, readonly string[]>> = {
   none: [],
   retries: [],
@@ -26,7 +28,16 @@ const trueReasons: Readonly<Record<Obstacle, readonly string[]>> = {
   hangingHost: ofSickHost,
 }
 
+/** A pause may delay tasks during its span, and forbids starts during `certain`. */
+export interface PauseSpan {
+  readonly namespace: string | undefined
+  readonly fromMs: number
+  untilMs: number
+  readonly certain: { fromMs: number; untilMs: number }
+}
+
 export class TenantRules {
+  readonly pauses: PauseSpan[] = []
   /** When each acknowledged task is due, until an attempt succeeds. */
   readonly waiting = new Map<TenantTask, number>()
   /** The tenants whose obstacles are gone. */
@@ -47,12 +58,15 @@ export class TenantRules {
   }
 
   noteCreated(task: TenantTask, nowMs: number): void {
-    if (!this.#started.has(task)) this.waiting.set(task, nowMs)
+    if (!this.#started.has(task)) this.waiting.set(task, Math.max(nowMs, task.dueMs))
   }
 
   noteStart(task: TenantTask, nowMs: number, succeeds: boolean): void {
     if (succeeds && !this.lifted.has(task.tenant) && this.isHeldBack(task))
       this.#report('limit', nowMs, `${task.id} started despite its ${task.obstacle}`)
+    if (nowMs < task.dueMs) this.#report('early', nowMs, `${task.id} is due at ${task.dueMs}`)
+    if (this.#isSurelyPaused(task, nowMs))
+      this.#report('limit', nowMs, `${task.id} started during a pause`)
     const limit = nameLimit(task)
     if (limit !== undefined) this.#holders.set(limit, task)
     this.#started.add(task)
@@ -70,7 +84,20 @@ export class TenantRules {
   isOverdue(task: TenantTask, nowMs: number): boolean {
     // The manual lets a backlog that was resumed wait until it has been sorted.
     if (task.tenant.resumeMs !== undefined) return false
-    return Math.max(this.waiting.get(task) ?? Infinity, this.calmFromMs) + promptMs < nowMs
+    const dueMs = Math.max(this.waiting.get(task) ?? Infinity, this.calmFromMs)
+    return dueMs + promptMs < nowMs
+  }
+
+  #listPauses({ tenant }: TenantTask): PauseSpan[] {
+    return this.pauses.filter(({ namespace = tenant.namespace }) => namespace === tenant.namespace)
+  }
+
+  /** A lease from before a pause may reach its worker only after a failover. */
+  #isSurelyPaused(task: TenantTask, nowMs: number): boolean {
+    return this.#listPauses(task).some(
+      ({ certain }) =>
+        Math.max(certain.fromMs, this.calmFromMs) + promptMs < nowMs && nowMs < certain.untilMs,
+    )
   }
 
   /** Judges an overdue task by the code with which the cluster explains its wait. */
@@ -79,6 +106,12 @@ export class TenantRules {
     const exceedsShare = tenant.isLarge && !task.isProbe
     const fail = (rule: string, fact: string): void =>
       this.#report(rule, nowMs, `${id} ${fact}, and is explained by ${code}`)
+    if (this.#listPauses(task).some(({ untilMs }) => nowMs <= untilMs + promptMs)) {
+      const isStillPaused =
+        this.#isSurelyPaused(task, nowMs) && this.#isSurelyPaused(task, nowMs + promptMs)
+      if (isStillPaused && !ofWidePause.includes(code)) fail('explanation', 'is paused')
+      return
+    }
     if (code === 'MEMORY') {
       if (!exceedsShare) fail('isolation', 'fits into its share of the memory')
       return

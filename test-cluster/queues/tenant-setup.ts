@@ -1,9 +1,11 @@
 // Surrounds a setup of the queue model with dozens of other namespaces, the "tenants". Each has a
 // backlog behind some obstacle, and later adds "probes": tasks that nothing holds back. A few
 // backlogs are far larger than the nodes' memory. The budget is drawn so that every other tenant,
-// and the model's own namespace, fits into an equal share of it.
+// and the model's own namespace, fits into an equal share of it. Some tasks are due long after
+// their creation, and an operator pauses namespaces or the whole cluster for a while.
 
 import { createPrng, type Prng } from '#base/prng'
+import { slowStartMs } from '#engine/dispatch/slots/slow-start'
 import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog-budget'
 import { drawSetup, type Setup } from './setup.ts'
 
@@ -27,15 +29,28 @@ export interface Tenant {
   /** Whether the backlog exceeds the tenant's share of the memory. */
   readonly isLarge: boolean
   readonly createMs: number
+  readonly dueMs: number
   /** If this is set, the backlog's queue is paused until then. */
   readonly resumeMs?: number
   /** The smallest difference between the probes and the backlog that the manual says is enough. */
   readonly probesDifferBy: 'queue' | 'priority' | 'key'
   readonly probesMs: readonly number[]
+  /** Further probes are created at the start, and are due at these times. */
+  readonly remindersMs: readonly number[]
+}
+
+export interface Pause {
+  /** Without a namespace, the whole cluster is paused. */
+  readonly namespace?: string
+  readonly atMs: number
+  readonly forMs: number
+  /** For how long a slow start may delay tasks afterwards. */
+  readonly slowMs: number
 }
 
 export interface Crowd {
   readonly tenants: readonly Tenant[]
+  readonly pauses: readonly Pause[]
   readonly budget: BacklogBudget
   /** If this is set, computing takes time (sim/virtual-cpu.ts). */
   readonly cpuSlowdown?: number
@@ -53,6 +68,7 @@ export interface TenantTask {
   readonly userKey: string | undefined
   readonly fairnessKey: string | undefined
   readonly createMs: number
+  readonly dueMs: number
 }
 
 const lengthMs = 36_000
@@ -76,7 +92,8 @@ export function drawCrowdedSetup(seed: number): CrowdedSetup {
   const shareSize = largeCount > 2 ? 200 : 700
   // One tenant needs most of its share, for users who wait for their limits.
   modest.push(drawTenant(prng, 'modest', shareSize - 100, { obstacle: 'keyRate' }))
-  const size = [...modest, ...batches].reduce((sum, { count }) => sum + count, 0)
+  const reminderCount = modest.flatMap(({ remindersMs }) => remindersMs).length
+  const size = [...modest, ...batches].reduce((sum, { count }) => sum + count, reminderCount)
   const limit = size + largeCount * shareSize
   const large = Array.from({ length: largeCount }, (_, at) =>
     drawTenant(
@@ -89,8 +106,19 @@ export function drawCrowdedSetup(seed: number): CrowdedSetup {
   const [tasksMax, linesMax] = [Math.ceil(limit / 0.9), limit]
   const scarce = prng.pick([{ tasksMax }, { linesMax }, { tasksMax: 2 * tasksMax, linesMax }])
   const budget = { ...unlimitedBudget, cachedTasksMax: prng.pick([4, 4_096]), ...scarce }
-  const crowd = { tenants: [...large, ...modest], budget }
+  const tenants = [...large, ...modest]
+  const crowd = { tenants, pauses: drawPauses(prng, tenants), budget }
   return { ...own, shards: own.shards === 64 ? 4 : own.shards, lengthMs, batches, crowd }
+}
+
+/** A namespace is paused while its backlog arrives, so the resume releases all of that at once. */
+function drawPauses(prng: Prng, tenants: readonly Tenant[]): Pause[] {
+  const ofNamespaces = tenants
+    .filter(({ isLarge }) => prng.range(0, isLarge ? 2 : 5) === 0)
+    .map(({ namespace, createMs }) => ({ namespace, atMs: createMs, forMs: 7_000, slowMs: 0 }))
+  const [atMs, forMs] = [prng.range(0, 10_000), prng.pick([200, 6_000])]
+  const ofCluster = prng.range(0, 3) === 0 ? [{ atMs, forMs, slowMs: slowStartMs }] : []
+  return [...ofNamespaces, ...ofCluster]
 }
 
 /**
@@ -112,11 +140,16 @@ export function drawFloodedSetup(seed: number): CrowdedSetup {
     keys: 'none',
     priority: prng.pick([5, 9]),
     createMs: 0,
+    dueMs: 0,
     resumeMs,
     probesMs: [],
+    remindersMs: [],
   }
+  // So few tasks can start that a slow start excuses no delay.
+  const pause = { atMs: 0, forMs: resumeMs, slowMs: 0 }
+  const pauses = prng.pick([[], [pause], [{ ...pause, namespace: flood.namespace }]])
   const budget = { ...unlimitedBudget, cachedTasksMax: 4 }
-  const crowd = { tenants: [flood, ...modest], budget, cpuSlowdown: 6 }
+  const crowd = { tenants: [flood, ...modest], pauses, budget, cpuSlowdown: 6 }
   const own = { ...drawSetup(seed), batches: [], incidents: [] }
   return { ...own, nodes: 1, shards: prng.pick([4, 16]), lengthMs, crowd }
 }
@@ -139,6 +172,7 @@ function drawTenant(
   const needsKeys = ['keyRate', 'keyConcurrency', 'orderingKey'].includes(obstacle)
   const keys = prng.pick(['users', 'customer', needsKeys ? 'users' : 'none'] as const)
   const narrowest = isLarge && keys !== 'customer' ? 'priority' : 'key'
+  const createMs = prng.range(0, isLarge ? 12_000 : 25_000)
   return {
     namespace,
     hasJobs,
@@ -147,14 +181,16 @@ function drawTenant(
     priority: prng.pick([0, 0, 5]),
     count,
     isLarge,
-    createMs: prng.range(0, isLarge ? 12_000 : 25_000),
+    createMs,
+    dueMs: prng.pick([createMs, createMs, createMs, createMs + 6_000, lengthMs + 5_000]),
     probesDifferBy: obstacle === 'pause' || obstacle === 'queueRate' ? 'queue' : narrowest,
     probesMs: [prng.range(0, 25_000), prng.range(26_000, lengthMs - 3_000)],
+    remindersMs: Array.from({ length: isLarge ? 10 : 1 }, () => prng.range(20_000, 50_000)),
   }
 }
 
 export function listTenantTasks(tenant: Tenant): TenantTask[] {
-  const { namespace, obstacle, keys, priority, count, createMs, probesDifferBy } = tenant
+  const { namespace, obstacle, keys, priority, count, createMs, dueMs, probesDifferBy } = tenant
   // Under a key's limit, each user has one task that starts and one that waits.
   const tasksPerUser = /key/i.test(obstacle) ? 2 : 1
   const backlog = Array.from({ length: count }, (_, at) => ({
@@ -167,8 +203,11 @@ export function listTenantTasks(tenant: Tenant): TenantTask[] {
     userKey: keys === 'none' ? undefined : `user${Math.floor(at / tasksPerUser)}`,
     fairnessKey: keys === 'customer' ? 'customer' : undefined,
     createMs,
+    dueMs,
   }))
-  const probes = [...tenant.probesMs, ...tenant.probesMs].map((atMs, at) => ({
+  const immediate = tenant.probesMs.map((atMs) => ({ createMs: atMs, dueMs: atMs }))
+  const reminders = tenant.remindersMs.map((atMs) => ({ createMs: 0, dueMs: atMs }))
+  const probes = [...immediate, ...immediate, ...reminders].map((times, at) => ({
     id: `${namespace}-probe-${at}`,
     tenant,
     isProbe: true,
@@ -177,7 +216,7 @@ export function listTenantTasks(tenant: Tenant): TenantTask[] {
     priority: probesDifferBy === 'priority' ? 1 : priority,
     userKey: `newcomer${at}`,
     fairnessKey: undefined,
-    createMs: atMs,
+    ...times,
   }))
   return [...backlog, ...probes]
 }
