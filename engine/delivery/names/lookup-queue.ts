@@ -1,5 +1,6 @@
 // Bounds the name lookups that run at a time. Each rank of names has its own threshold, so names
 // that will probably hang can never take the places of those that will probably be answered.
+// Within a rank, domains share the places evenly, because the names of one domain fail together.
 
 /** What the earlier lookups of a name suggest about the next one, best first. */
 const ranks = ['PROMISING', 'UNKNOWN', 'FAILING'] as const
@@ -12,9 +13,15 @@ export interface Place {
   readonly leave: () => void
 }
 
+interface Waiter {
+  readonly domain: string
+  readonly start: () => void
+}
+
 export class LookupQueue {
   readonly #runningMax: Readonly<Record<Rank, number>>
-  readonly #waiting: Record<Rank, (() => void)[]> = { PROMISING: [], UNKNOWN: [], FAILING: [] }
+  readonly #waiting: Record<Rank, Waiter[]> = { PROMISING: [], UNKNOWN: [], FAILING: [] }
+  readonly #runningByDomain = new Map<string, number>()
   #runningCount = 0
   #takesNewest = false
 
@@ -23,24 +30,25 @@ export class LookupQueue {
     this.#runningMax = runningMax
   }
 
-  enter(rank: Rank): Place {
+  enter(rank: Rank, domain: string = ''): Place {
     const waiting = this.#waiting[rank]
     const { promise, resolve } = Promise.withResolvers<void>()
     let hasLeft = false
     const start = (): void => {
-      this.#runningCount += 1
+      this.#addRunning(domain, 1)
       place.hasStarted = true
       resolve()
     }
     const leave = (): void => {
       if (hasLeft) return
       hasLeft = true
-      if (place.hasStarted) this.#runningCount -= 1
-      else waiting.splice(waiting.indexOf(start), 1)
+      if (place.hasStarted) this.#addRunning(domain, -1)
+      else waiting.splice(waiting.indexOf(waiter), 1)
       this.#startWaiting()
     }
     const place = { hasStarted: false, started: promise, leave }
-    waiting.push(start)
+    const waiter = { domain, start }
+    waiting.push(waiter)
     this.#startWaiting()
     return place
   }
@@ -49,12 +57,26 @@ export class LookupQueue {
     for (const rank of ranks) {
       const waiting = this.#waiting[rank]
       while (waiting.length > 0 && this.#runningCount < this.#runningMax[rank]) {
-        // The oldest and the newest alternate. In the order of arrival, a name would wait for all
-        // of the thousand dead ones that another customer has just asked for.
-        this.#takesNewest = !this.#takesNewest
-        const start = this.#takesNewest ? waiting.pop() : waiting.shift()
-        start?.()
+        const [next] = waiting.splice(this.#chooseNext(waiting), 1)
+        next?.start()
       }
     }
+  }
+
+  /** Returns the index of a waiter whose domain has the fewest lookups running. */
+  #chooseNext(waiting: readonly Waiter[]): number {
+    const counts = waiting.map(({ domain }) => this.#runningByDomain.get(domain) ?? 0)
+    const fewest = counts.reduce((a, b) => Math.min(a, b))
+    // The oldest and the newest alternate. In the order of arrival, a name would wait for all of
+    // the thousand dead domains that another customer has just asked for.
+    this.#takesNewest = !this.#takesNewest
+    return this.#takesNewest ? counts.lastIndexOf(fewest) : counts.indexOf(fewest)
+  }
+
+  #addRunning(domain: string, change: number): void {
+    const count = (this.#runningByDomain.get(domain) ?? 0) + change
+    if (count > 0) this.#runningByDomain.set(domain, count)
+    else this.#runningByDomain.delete(domain)
+    this.#runningCount += change
   }
 }

@@ -61,14 +61,14 @@ const settingsAgeMsMax = 1_000
 export const lookupLimits = {
   /**
    * A search sends two queries, and dnsmasq refuses more than 150 at a time by default. With
-   * answers after 30 ms, 32 searches resolve a thousand names a second.
+   * answers after 30 ms, 64 searches resolve two thousand names a second.
    */
-  searchesMax: { PROMISING: 40, UNKNOWN: 32, FAILING: 8 },
+  searchesMax: { PROMISING: 70, UNKNOWN: 64, FAILING: 48 },
   /**
    * An unanswered search gives up its place after this long. A longer time lets new dead names
-   * delay other new names, and a shorter one leaves more queries open at a slow name server.
+   * delay other new names, and a name server that is slower than this gets too many queries.
    */
-  placeMsMax: 250,
+  placeMsMax: 500,
   /** The system is asked beside a search that takes this long. One lost packet costs less. */
   fallbackAfterMs: 1_500,
   /** The IPv4 half of an answer is probably enough, so it waits only this long for the system. */
@@ -124,10 +124,10 @@ export class NameLookup {
     if (settings.needsSystem(name)) return await this.#askSystem(name)
     const { clock } = this.#options
     const rank = this.#ranks.get(name) ?? 'UNKNOWN'
-    const place = this.#searches.enter(rank)
+    const parentDomain = name.slice(name.indexOf('.') + 1)
+    const place = this.#searches.enter(rank, parentDomain)
     if (!place.hasStarted) {
-      // The attempts at a dead name must keep failing, or its circuit breaker would never open.
-      if (rank !== 'FAILING') this.#turns.set(name, place.started)
+      this.#turns.set(name, place.started)
       await place.started
       this.#turns.delete(name)
     }

@@ -6,12 +6,14 @@ import dns from 'node:dns'
 import { once } from 'node:events'
 import { connect, isIP } from 'node:net'
 import { test, type TestContext } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { type Clock, systemClock } from '#base/clock'
 import * as fc from '#fast-check'
 import { type NameReply, NameServer, type Zone } from '#test-tools'
 import { ipv6WaitMs, queryTimeoutMs } from './dns-search.ts'
 import { lookupLimits, NameLookup, type NameLookupOptions } from './name-lookup.ts'
 import { type NameSources, parseNameSettings } from './name-settings.ts'
+import { HandshakeBacklog } from '../handshake-backlog.ts'
 import { readNetworkCount } from '../network-counters.ts'
 import { createResolver, resolverLimits, setDefaultResolver } from './resolver.ts'
 import { buildAttempt, rawServer, report, testExecutor, until } from '../testing/test-servers.ts'
@@ -154,21 +156,73 @@ test('a flood of dead names is bounded, and others pass it (NAME-1)', async (t) 
   await Promise.all(dead)
 })
 
-test('a webhook loses no attempt while its lookup waits for a place (REUSE-3)', async (t) => {
+test("a dead domain's names do not keep another domain's waiting (NAME-1)", async (t) => {
+  let deadReply: NameReply = 'SILENCE'
+  const { ask, pass, resolver } = await setUp(t, (name) =>
+    name.endsWith('.dead.test') ? deadReply : { addresses: ['192.0.2.1'] },
+  )
+  const askMany = (suffix: string) => Array.from({ length: 150 }, (_, n) => ask(`h${n}${suffix}`))
+  const before = askMany('a.dead.test')
+  const healthy = askMany('.shop.test')
+  const after = askMany('b.dead.test')
+  pass(lookupLimits.placeMsMax)
+  await setImmediate()
+  const hasStarted = (_: unknown, n: number) => !resolver.awaitTurn?.(`h${n}.shop.test`)
+  assert.ok(healthy.some(hasStarted))
+  assert.deepEqual(new Set(await Promise.all(healthy)), new Set(['192.0.2.1']))
+  deadReply = 'NXDOMAIN'
+  pass(queryTimeoutMs)
+  await Promise.all([...before, ...after])
+})
+
+for (const history of ['is new', 'has failed']) {
+  test(`the wait for a lookup costs no attempt if the name ${history} (REUSE-3)`, async (t) => {
+    let reply: NameReply = 'SERVFAIL'
+    const { ask, pass, resolve } = await setUp(t, (name) =>
+      name.startsWith('dead') ? 'SILENCE' : reply,
+    )
+    if (history === 'has failed') await ask('shop.test')
+    reply = { addresses: ['127.0.0.1'] }
+    const { port } = await rawServer(t, (socket) => socket.end('HTTP/1.1 204 No Content\r\n\r\n'))
+    const executor = testExecutor(t, { resolve, connectionsPerOrigin: 1 })
+    const send = (timeoutMs: number) =>
+      report(executor, buildAttempt(`http://shop.test:${port}/`, { timeoutMs }))
+    const length = lookupLimits.searchesMax.UNKNOWN
+    const dead = Array.from({ length }, (_, n) => ask(`dead${n}.test`))
+    const hurried = await send(20)
+    const patient = send(60_000)
+    pass(queryTimeoutMs)
+    assert.deepEqual([hurried.outcome, (await patient).outcome], ['NOT_SENT', 'SUCCEEDED'])
+    await Promise.all(dead)
+  })
+}
+
+test('cold hosts leave the last slots to warm ones while lookups queue (REUSE-11)', async (t) => {
   const { ask, pass, resolve } = await setUp(t, (name) =>
     name.startsWith('dead') ? 'SILENCE' : { addresses: ['127.0.0.1'] },
   )
-  const { port } = await rawServer(t, (socket) => socket.end('HTTP/1.1 204 No Content\r\n\r\n'))
-  const executor = testExecutor(t, { resolve, connectionsPerOrigin: 1 })
-  const send = (timeoutMs: number) =>
-    report(executor, buildAttempt(`http://shop.test:${port}/`, { timeoutMs }))
+  const { port } = await rawServer(t, (socket) => socket.write('HTTP/1.1 204 No Content\r\n\r\n'))
+  let freeShare = 0.2
+  const backlog = new HandshakeBacklog(() => freeShare)
+  const onPoolChange = (): void => backlog.applyReport(executor.takePoolReport(), 0)
+  const executor = testExecutor(t, { resolve, onPoolChange })
+  const warm = `http://warm.test:${port}`
+  const cold = ['http://cold.test', 'https://cold.test']
+  const listHeld = (): string[] =>
+    [warm, 'http://192.0.2.1:81', 'http://[::1]', ...cold].filter(
+      (origin) => backlog.room === 0 && backlog.needsHandshake(origin, true, 0),
+    )
+  await report(executor, buildAttempt(warm))
   const length = lookupLimits.searchesMax.UNKNOWN
   const dead = Array.from({ length }, (_, n) => ask(`dead${n}.test`))
-  const hurried = await send(20)
-  const patient = send(60_000)
+  const queued = report(executor, buildAttempt(`http://new.test:${port}`))
+  assert.deepEqual(listHeld(), cold)
+  freeShare = 0.5
+  assert.deepEqual(listHeld(), [])
+  freeShare = 0.2
   pass(queryTimeoutMs)
-  assert.deepEqual([hurried.outcome, (await patient).outcome], ['NOT_SENT', 'SUCCEEDED'])
-  await Promise.all(dead)
+  await Promise.all([queued, ...dead])
+  assert.deepEqual(listHeld(), [])
 })
 
 test('dead names leave a fallback for half an answer, and then go last (NAME-6)', async (t) => {

@@ -71,6 +71,7 @@ export class Connections {
   private readonly earlyCounts = new Map<string, number>()
   private readonly toRevisit = new Set<Origin>()
   private openCount = 0
+  private lookupWaits = 0
   private isStopped = false
   perOriginMax: number
 
@@ -91,7 +92,7 @@ export class Connections {
     // Warm hosts are never held back, so they could keep cold ones out for ever if they counted.
     let queuedCount = 0
     for (const { keptCount } of this.queued) if (keptCount === 0) queuedCount += 1
-    return { queuedCount, changes: this.changes.splice(0) }
+    return { queuedCount, hasQueuedLookups: this.lookupWaits > 0, changes: this.changes.splice(0) }
   }
 
   get originCount(): number {
@@ -318,8 +319,8 @@ export class Connections {
     this.options.onChange?.()
   }
 
-  private reportWarmth({ isSecure, destination }: Origin, isWarm: boolean): void {
-    if (!isSecure || this.options.onChange === undefined) return
+  private reportWarmth({ destination }: Origin, isWarm: boolean): void {
+    if (this.options.onChange === undefined) return
     this.changes.push([destination.origin, isWarm])
     this.options.onChange()
   }
@@ -340,8 +341,14 @@ export class Connections {
     // Behind thousands of new names, the wait for a lookup can outlast the timeout (REUSE-3).
     const turn = origin.hasHostName ? resolve?.awaitTurn?.(origin.destination.host) : undefined
     if (turn === undefined) send()
-    else void turn.then(send)
+    else void this.awaitLookup(turn).then(send)
     return true
+  }
+
+  private async awaitLookup(turn: Promise<void>): Promise<void> {
+    if (++this.lookupWaits === 1) this.options.onChange?.()
+    await turn
+    if (--this.lookupWaits === 0) this.options.onChange?.()
   }
 
   /** Gives an origin one new connection in place of its idle ones. A failure is not reported. */

@@ -46,7 +46,7 @@ export interface WebhookThreadOptions extends WebhookLimits {
 type Done = (report: AttemptReport) => void
 
 export class WebhookThread implements Executor<StoredWebhookAttempt> {
-  readonly handshakes = new HandshakeBacklog()
+  readonly handshakes = new HandshakeBacklog(() => this.room / this.limits.concurrency)
   private readonly options: WebhookThreadOptions
   private limits: WebhookLimits
   private readonly clock: Clock
