@@ -23,8 +23,8 @@ export const deliveryMutants: readonly Mutant[] = [
     id: 'sent-after-trust',
     rule: 'LEADER-3',
     file: 'engine/delivery/webhook/delivery.ts',
-    find: 'if (!mayBeSent(this.attempt, nowMs)) {',
-    replace: 'if (this.attempt.token < 0) {',
+    find: 'if (!mayBeSent(this.attempt, nowMs))',
+    replace: 'if (this.attempt.token < 0)',
     effect: 'a request that waited for a connection is sent under a lease that is over',
   },
   {

@@ -6,7 +6,7 @@ import test from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
 import type { AttemptReport, WebhookAttempt } from '#engine/delivery/attempt'
-import { createWebhookExecutor } from '#engine/delivery/webhook/webhook'
+import { WebhookExecutor } from '#engine/delivery/webhook/webhook'
 import { firstSeed } from '#seeds'
 import { type Answer, startReceiver } from './receiver.ts'
 
@@ -63,7 +63,7 @@ test('what is reported is what happened, and exactly once', async (t) => {
   const prng = createPrng(firstSeed)
   const answers = new Map<string, Answer | undefined>()
   const receiver = await startReceiver({ respond: ({ taskId }) => answers.get(taskId) })
-  const executor = createWebhookExecutor({
+  const executor = new WebhookExecutor({
     concurrency: 100,
     connectionsPerOrigin: 24,
     idleConnectionsMax: 4,

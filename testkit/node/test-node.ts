@@ -7,7 +7,7 @@ import type { ApiNode } from '#engine/api/cluster/api-node'
 import { RestGateway } from '#engine/api/rest/gateway'
 import { Routes } from '#engine/api/rest/routes'
 import { type Api, buildApiHandlers, serviceNames, startPublicServer } from '#engine/api/server'
-import { createWebhookExecutor } from '#engine/delivery/webhook/webhook'
+import { WebhookExecutor } from '#engine/delivery/webhook/webhook'
 import { type NodeConfig, parseConfig } from '#engine/kernel/config'
 import type { NodeEnvironment } from '#engine/node/process/environment'
 import type { SchedNode } from '#engine/node/node'
@@ -161,7 +161,7 @@ export class TestNode {
   }
 
   private readonly createExecutor: NodeEnvironment['createExecutor'] = (config, clock, secrets) => {
-    const webhooks = createWebhookExecutor({
+    const webhooks = new WebhookExecutor({
       ...config.webhook,
       clock,
       secrets,

@@ -18,11 +18,7 @@ import type {
   WebhookAttempt,
   WebhookRequest,
 } from '../attempt.ts'
-import {
-  createWebhookExecutor,
-  type WebhookExecutor,
-  type WebhookExecutorOptions,
-} from '../webhook/webhook.ts'
+import { WebhookExecutor, type WebhookExecutorOptions } from '../webhook/webhook.ts'
 
 export interface TestServer {
   readonly url: string
@@ -99,7 +95,7 @@ export function testExecutor(
   t: TestContext,
   options: Partial<WebhookExecutorOptions> = {},
 ): WebhookExecutor {
-  const executor = createWebhookExecutor({
+  const executor = new WebhookExecutor({
     concurrency: 64,
     connectionsPerOrigin: 8,
     allowNetworks: ['127.0.0.0/8'],

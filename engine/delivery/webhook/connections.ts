@@ -158,12 +158,6 @@ export class Connections {
     this.origins.get(computePoolName(delivery))?.remove(delivery)
   }
 
-  /** Returns whether the attempt's origin has as many connections as it may have. */
-  isAtLimit(delivery: Delivery): boolean {
-    const origin = this.origins.get(computePoolName(delivery))
-    return origin !== undefined && origin.connections.size >= this.limitOf(origin)
-  }
-
   /** Stops reusing all current connections. Attempts that are in flight continue. */
   retire(): void {
     for (const origin of this.origins.values()) {

@@ -41,8 +41,6 @@ export const responseBytesMax = 1024 * 1024
 
 export interface DeliveryOwner {
   readonly clock: Clock
-  /** Returns whether the delivery's host may have no more connections. */
-  isAtLimit(delivery: Delivery): boolean
   /** Called once, when the report is ready. */
   reported(delivery: Delivery): void
 }
@@ -184,13 +182,11 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     if (this.stage === 'WAITING' && this.tokenHost !== '') {
       const why = `never sent: no token from ${this.tokenHost} within ${this.waitMs} ms`
       this.fail('FAILED_RETRYABLE', why, 'CONFIGURATION')
-    } else if (this.stage === 'WAITING' && !this.owner.isAtLimit(this)) {
-      this.release(`this node was busy with other TLS handshakes or lookups for ${this.waitMs} ms`)
     } else if (this.stage === 'WAITING') {
       const why = `all connections to ${place} were busy for ${this.waitMs} ms`
       const isDefault = this.attempt.connectionsMax === undefined
       const limit = isDefault ? 'webhook.connectionsPerOrigin' : "the host's connection limit"
-      this.fail('NOT_SENT', `never sent: ${why} (${limit})`)
+      this.release(`${why} (${limit}), or a new one waited for other handshakes or lookups`)
     } else if (this.stage === 'CONNECTING') {
       const why = `never sent: no connection to ${place} within ${timeoutMs} ms`
       this.fail('FAILED_RETRYABLE', why, 'CONNECT')
@@ -237,13 +233,8 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
       return
     }
     const nowMs = this.owner.clock.monotonicMs()
-    if (!mayBeSent(this.attempt, nowMs)) {
-      const error = 'never sent: its session was not renewed in time'
-      this.finish('NOT_SENT', { error, kind: 'NONE', waitMs: 0 })
-      controller.abort(cutOff)
-      return
-    }
     this.controller = controller
+    if (!mayBeSent(this.attempt, nowMs)) return this.release('its session was not renewed in time')
     this.stage = 'SENT'
     this.sentMs = nowMs
   }

@@ -23,7 +23,7 @@ import {
   unpack,
 } from './thread-messages.ts'
 import { ReceivedSecrets } from './thread-secrets.ts'
-import { createWebhookExecutor } from './webhook.ts'
+import { WebhookExecutor } from './webhook.ts'
 
 const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
 const { monotonicZeroMs, reportKey, ...settings } = workerData as ThreadOptions
@@ -58,7 +58,7 @@ function wallMs(): number {
   return Math.abs(ownMs - boundedMs) < nearMs ? ownMs : Math.floor(boundedMs)
 }
 
-const executor = createWebhookExecutor({
+const executor = new WebhookExecutor({
   ...settings,
   clock: { ...clock, wallMs },
   secrets,

@@ -47,11 +47,6 @@ const systemLookupsMax = Math.max(2, Number(process.env['UV_THREADPOOL_SIZE'] ??
 /** With less time left, a second request after a 401 is not worth sending. */
 const retryTimeoutMsMin = 100
 
-/** Throws if one of `allowNetworks` is not valid. */
-export function createWebhookExecutor(options: WebhookExecutorOptions): WebhookExecutor {
-  return new WebhookExecutor(options)
-}
-
 export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner {
   readonly clock: Clock
   private readonly connections: Connections
@@ -61,6 +56,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   private readonly underWay: InFlightAttempts<Delivery>
   private allowNetworks: readonly string[]
 
+  /** Throws if one of `allowNetworks` is not valid. */
   constructor(options: WebhookExecutorOptions) {
     const { clock, certificateAuthority, concurrency } = options
     this.allowNetworks = options.allowNetworks
@@ -181,10 +177,6 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
       delivery.authorize(answer.token)
       this.connections.submit(delivery)
     })
-  }
-
-  isAtLimit(delivery: Delivery): boolean {
-    return this.connections.isAtLimit(delivery)
   }
 
   reported(delivery: Delivery): void {
