@@ -188,3 +188,25 @@ test('SIGNAL-2: only a retry of the first request is told again that it was deli
     ['DELIVERED', 'REPEATED', 'DELIVERED'],
   )
 })
+
+test('SIGNAL-1: a run that waits for its jitter keeps its signal through a pause', async (t) => {
+  const review = defineReview()
+  const { clock, client } = await working(t, review)
+  const task = { worker: { handler: 'review' }, payload: Buffer.from('""') }
+  await client.schedules.create({
+    scheduleId: 'daily',
+    cron: '0 1 * * *',
+    jitterMs: dayMs / 2,
+    task,
+  })
+  await clock.advance('1h1s')
+  const [run] = (await client.listTasks({ scheduleId: 'daily' })).tasks
+  assert.equal(run?.state, 'PENDING')
+  const handle = review.handle(run.taskId)
+  assert.equal(await handle.signal('approval', ada), 'DELIVERED')
+  await client.schedules.pause('daily')
+  await clock.advance('1s')
+  await client.schedules.resume('daily')
+  await clock.advance('4d')
+  assert.equal(await handle.result(), 'ada')
+})

@@ -1,8 +1,10 @@
 // Measures the signals that a task holds beside its steps, for limits, quotas and memory.
 
-import type { TaskRecord } from './records.ts'
+import type { TaskExtra } from './records.ts'
 
-type Holder = Pick<TaskRecord, 'extra'>
+interface Holder {
+  readonly extra?: Pick<TaskExtra, 'earlySignals'> | undefined
+}
 
 /** The approximate size of a signal without its texts. */
 const signalBytes = 48

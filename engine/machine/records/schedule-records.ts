@@ -10,6 +10,7 @@ import {
   skipReasons,
   type TaskDefinition,
 } from './records.ts'
+import type { Signal } from './step-records.ts'
 
 export const overlapPolicies = [
   'SKIP',
@@ -111,6 +112,7 @@ export interface WithdrawnTask {
   readonly version: number
   readonly requests: readonly IdempotencyRecord[]
   readonly revision?: Revision | undefined
+  readonly earlySignals?: readonly Signal[] | undefined
 }
 
 /** A run whose task was created before its jitter had passed (SCHEDULE-19). */

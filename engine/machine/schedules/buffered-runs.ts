@@ -46,8 +46,9 @@ export function buildInheritedFields({
   withdrawn,
 }: BufferedRun): Pick<TaskRecord, 'version' | 'requests' | 'extra'> | undefined {
   if (withdrawn === undefined) return undefined
-  const { version, requests, revision } = withdrawn
-  return { version, requests, ...(revision && { extra: { ...plainTask, revision } }) }
+  const { version, requests, ...extra } = withdrawn
+  const hasExtra = (extra.revision ?? extra.earlySignals) !== undefined
+  return { version, requests, ...(hasExtra && { extra: { ...plainTask, ...extra } }) }
 }
 
 export function isBufferedRun(task: TaskRecord): boolean {

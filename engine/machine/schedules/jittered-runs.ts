@@ -152,9 +152,10 @@ export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): vo
     const { source, missedCount, firstMissedMs, listedTimes } = task.origin.run
     const run = { nominalMs, fireAtMs, source, missedCount, firstMissedMs }
     const edit = task.version !== version && { definition: task.definition }
-    const revision = task.extra?.revision
+    const { revision, earlySignals } = task.extra ?? {}
+    const extra = { ...(revision && { revision }), ...(earlySignals && { earlySignals }) }
     const identity = isRuleActive(state, 'withdrawnRunsKeepIdentity') && {
-      withdrawn: { version: task.version, requests: task.requests, ...(revision && { revision }) },
+      withdrawn: { version: task.version, requests: task.requests, ...extra },
     }
     withdrawTask(state, task)
     changeSchedule(state, schedule, (s) => {

@@ -19,10 +19,11 @@ export function estimateScheduleBytes({ spec, template, life }: ScheduleRecord):
   return bytes + life.skippedSpec.length + timeCount * numberBytes + waiting
 }
 
-/** Sums the spec sizes of the buffered runs that override their schedule's template. */
+/** Sums what buffered runs hold of their own: specs that override the template, and signals. */
 export function bufferedBytes(buffer: readonly BufferedRun[]): number {
   let bytes = 0
-  for (const { definition } of buffer) bytes += definition?.spec.length ?? 0
+  for (const { definition, withdrawn } of buffer)
+    bytes += (definition?.spec.length ?? 0) + measureEarlySignals({ extra: withdrawn })
   return bytes
 }
 

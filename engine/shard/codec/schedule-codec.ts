@@ -39,6 +39,7 @@ import {
   compileEquality,
   text,
 } from './layout.ts'
+import { signal } from './step-layout.ts'
 
 export const overlap = oneOf(overlapPolicies, 'overlap policy')
 export const source = oneOf(runSources, 'run source')
@@ -119,10 +120,11 @@ const backlog = orNone(
   recordLayout<Backlog>(3, { runFromMs: number, untilMs: number, missedUntilMs: number }),
 )
 
-const withdrawnTask = recordLayout<WithdrawnTask>(3, {
+const withdrawnTask = recordLayout<WithdrawnTask>(4, {
   version: number,
   requests,
   revision: optional(revision, { since: 14 }),
+  earlySignals: optional(listOf(signal), { since: 15 }),
 })
 
 const bufferedRun = recordLayout<BufferedRun>(11, {

@@ -34,6 +34,7 @@ import {
 import { defaultRetryPolicy, firstRetryPolicy } from '../codec/definition-codec.ts'
 import { arbitraryChild, family, waitPolicy } from './random-families.ts'
 import { arbitraryLife, origin, arbitraryScheduleCommands } from './random-schedules.ts'
+import { sender, signal } from './random-signals.ts'
 import {
   bytes,
   complete,
@@ -156,10 +157,6 @@ const output = complete<AttemptOutput>({
   ),
 })
 
-const sender = complete<{ actor: string; requestHash: number }>({
-  actor: text,
-  requestHash: natural,
-})
 const stepFields = {
   sequence: maybe(natural),
   name: text,
@@ -463,7 +460,7 @@ const taskExtra = complete<TaskExtra>({
     }),
   ),
   sparedFromMs: maybe(natural),
-  earlySignals: maybe(list(complete({ name: text, result: bytes, sender, arrivedAtMs: natural }))),
+  earlySignals: maybe(list(signal)),
   starter: maybe(complete({ key: text, number: natural })),
   lineage: maybe(
     complete({ id: text, keys: list(text), settledBy: maybe(text), partlyDoneBy: maybe(text) }),

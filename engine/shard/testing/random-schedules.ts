@@ -20,6 +20,7 @@ import {
   type TaskOrigin,
   type WithdrawnTask,
 } from '#machine'
+import { signal } from './random-signals.ts'
 import {
   bytes,
   complete,
@@ -109,6 +110,7 @@ export function arbitraryLife(
       complete<WithdrawnTask>({
         version: natural,
         requests: list(complete({ hash: natural, version: natural, attempt: natural })),
+        earlySignals: maybe(list(signal)),
         revision: maybe(
           complete({
             index: natural,
