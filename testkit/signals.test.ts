@@ -210,3 +210,19 @@ test('SIGNAL-1: a run that waits for its jitter keeps its signal through a pause
   await clock.advance('4d')
   assert.equal(await handle.result(), 'ada')
 })
+
+test('a signal that is sent to a plain task by mistake does not keep it from its worker', async (t) => {
+  const { clock, client } = await startRecordingCluster(t)
+  await client.createTask({ taskId: 'plain', worker: { handler: 'resize' } })
+  await client.signalTask('plain', 'approval', 'true')
+  await clock.advance('1s')
+  const lease = async (labels: Record<string, string>): Promise<number> => {
+    const request = { workerId: 'w', queues: ['default'], wait: { seconds: 0 }, labels }
+    return (await client.call('LeaseTasks', request)).assignments.length
+  }
+  assert.equal(await lease({}), 1)
+
+  await client.createTask({ taskId: 'job', worker: { handler: 'review' } })
+  await client.signalTask('job', 'approval', 'true')
+  assert.equal(await lease({ 'schedd/application': 'old', 'schedd/steps': '1' }), 0)
+})

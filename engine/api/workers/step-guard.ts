@@ -3,6 +3,7 @@
 //   STEP-6. A task with stored steps is assigned only to a worker that replays them. It waits for
 //       such a worker for any length of time, and uses up no attempt.
 
+import { applicationLabel } from '#engine/catalog/job-record'
 import { unreadableLimits } from '#engine/dispatch/workers/unreadable-tasks'
 import type { TaskRecord } from '#machine'
 import { findNeededClient, readStepLevel } from '../request/step-clients.ts'
@@ -21,6 +22,9 @@ export function withholdSteps(task: TaskRecord, worker: WorkerIdentity, link: Sh
   if (needed === undefined || lease === undefined) return false
   const { stepLevel, what, release } = needed
   if (readStepLevel(worker.labels) >= stepLevel) return false
+  // A plain task looks like a job, so it accepts a signal that was sent to the wrong id. No release
+  // of its worker will ever replay steps, and without this exception the task would never run.
+  if (task.extra?.steps === undefined && !(applicationLabel in worker.labels)) return false
   const why = `it has ${what}, which need an application with a client of ${release} or later`
   const report = {
     ...buildNotStartedReport(lease.grantedAtMs, why),
