@@ -226,3 +226,52 @@ test('a signal that is sent to a plain task by mistake does not keep it from its
   await client.signalTask('job', 'approval', 'true')
   assert.equal(await lease({ 'schedd/application': 'old', 'schedd/steps': '1' }), 0)
 })
+
+test('a signal ends a race against a failing step, even if its retry is already due', async (t) => {
+  const tries: string[] = []
+  const charge = job('charge', {
+    retry: { attempts: 3 },
+    run(_: void, { step, task: { taskId } }): Promise<unknown> {
+      const decline = async (): Promise<void> => {
+        tries.push(taskId)
+        if (taskId === 'running') await client.signalTask(taskId, 'paid', 'true')
+        throw new Error('declined')
+      }
+      const branches = [step.waitFor('paid', { timeout: '3d' }), step.run('card', decline)]
+      // A job that needs both outcomes must still get all its retries.
+      return taskId === 'both' ? Promise.allSettled(branches).then(Boolean) : Promise.race(branches)
+    },
+  })
+  const { clock, client } = await working(t, charge)
+  const ids = ['running', 'backoff', 'due', 'both']
+  for (const id of ids) await charge.enqueue(undefined, { id })
+  await clock.advance(0)
+  await charge.handle('backoff').signal('paid')
+  await clock.advance(0)
+  await client.queues.pause('default')
+  await clock.advance('1m')
+  for (const id of ['due', 'both']) await charge.handle(id).signal('paid')
+  await client.queues.resume('default')
+  await clock.advance('10m')
+  assert.deepEqual(tries.toSorted(), ['backoff', 'both', 'both', 'both', 'due', 'running'])
+  for (const id of ids) assert.equal(await charge.handle(id).result({ timeout: 0 }), true)
+})
+
+test('a loop notices a signal by racing its wait against a sleep of zero', async (t) => {
+  const batch = job('batch', {
+    async run(_: void, { step, task }): Promise<number> {
+      const stop = step.waitFor('stop', { timeout: '3d' })
+      for (let round = 0; round < 5; round += 1) {
+        await step.run(`work ${round}`, async () => {
+          if (round === 1) await client.signalTask(task.taskId, 'stop', 'true')
+        })
+        if (await Promise.race([stop, step.sleep(`check ${round}`, 0)])) return round
+      }
+      return -1
+    },
+  })
+  const { clock, client } = await working(t, batch)
+  const handle = await batch.enqueue()
+  await clock.advance('1m')
+  assert.equal(await handle.result(), 1)
+})

@@ -13,6 +13,7 @@ import { addExtra, changeTask, type State } from '../state.ts'
 import { ageBeginsMs, countedAttempts, dueAtMs } from '../tasks/task-rules.ts'
 import { isInFuture, presentClockMs, presentMs } from '../timers/present.ts'
 import { listFailingSteps } from './step-failures.ts'
+import { hasUnseenSignal } from './step-list.ts'
 
 export function listBackoffs(steps: Steps | undefined): Backoff[] {
   return steps?.list.flatMap(({ backoff }) => backoff ?? []) ?? []
@@ -118,7 +119,9 @@ export function resumeBackoffs(state: State, task: TaskRecord, steps: Steps): St
     const reachedMs = isInFuture(endedAtMs, presentMs(state)) ? state.clockMs : clockMs
     return backoff !== undefined && backoff.untilMs <= reachedMs ? [backoff] : []
   })
-  if (due.length === 0) {
+  // A signal gets a pass of its own, even if a backlog has held the job until its retry was due. A
+  // step that has lost a race to it would otherwise fail this pass too, and then every later one.
+  if (due.length === 0 || hasUnseenSignal(steps)) {
     if (backoffs.length > 0 && steps.list.some(({ isUnseen }) => isUnseen === true))
       addExtra(task, { attemptsBefore: task.attemptCount, agesFromMs: clockMs })
     return steps

@@ -27,6 +27,10 @@ export function hasReceivedSignals({ extra }: TaskRecord): boolean {
   return extra?.steps?.list.some(({ sender }) => sender !== undefined) === true
 }
 
+export function hasUnseenSignal({ list }: Steps): boolean {
+  return list.some(({ sender, isUnseen }) => sender !== undefined && isUnseen === true)
+}
+
 /** Early signals count too, so that there is room for them when their waits begin (SIGNAL-1). */
 export function hasRoomForResult(task: TaskRecord, addedBytes: number): boolean {
   const usedBytes = (task.extra?.steps?.resultBytes ?? 0) + measureEarlyValues(task)

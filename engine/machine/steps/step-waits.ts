@@ -15,7 +15,14 @@ import { invalidStepType, noSteps, type StepRecord, type Steps } from '../record
 import { addExtra, amendSteps, changeTask, type State } from '../state.ts'
 import { dueAtMs, hasEnded, isSuspended } from '../tasks/task-rules.ts'
 import { listBackoffs, resumeBackoffs } from './step-backoffs.ts'
-import { copyResult, hasRoomForResult, isTimed, listWaitingSteps, putSteps } from './step-list.ts'
+import {
+  copyResult,
+  hasRoomForResult,
+  hasUnseenSignal,
+  isTimed,
+  listWaitingSteps,
+  putSteps,
+} from './step-list.ts'
 import { markUnseen, placeUnseenSteps } from './step-order.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
 
@@ -31,8 +38,7 @@ export function computeWakeMs(state: State, task: TaskRecord): number {
   if (callCount > 0) times.push(presentMs(state) + limits.waitTimeoutMsDefault)
   if (task.extra?.steps?.hasUnseenEnd === true) {
     // Somebody is waiting for the effect of a signal, so it does not share the delay below.
-    if (task.extra.steps.list.some(({ sender, isUnseen }) => sender && isUnseen))
-      return presentMs(state)
+    if (hasUnseenSignal(task.extra.steps)) return presentMs(state)
     // The handler may be able to continue, but more often it needs the other calls too. Waiting a
     // little for them saves replaying the job once for each of a thousand calls.
     times.push(
