@@ -9,7 +9,7 @@ import { createPrng } from '#base/prng'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { FrozenClock, soloRaftGroup, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
-import { type OldBacklog, type TaskDefinition, workLane } from '#machine'
+import { type Command, type OldBacklog, type TaskDefinition, workLane } from '#machine'
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
 import { backlogRange } from '#storage'
@@ -215,8 +215,9 @@ test('ORDER-9: after a start, only a grant that could be out of order awaits the
     }
     return { type: 'CreateTask', key: `default/${id}`, definition, requestHash: 0 } as const
   }
-  const grant = async (id: string): Promise<boolean> => {
+  const grant = async (id: string, ...before: Command[]): Promise<boolean> => {
     append(log, [
+      ...before,
       { type: 'OpenSession', sessionId: 5, nodeId: 1, ttlMs: 60_000 },
       { type: 'GrantLeases', sessionId: 5, start: true, keys: [`default/${id}`] },
     ])
@@ -235,6 +236,7 @@ test('ORDER-9: after a start, only a grant that could be out of order awaits the
     job('cancelled', 11_000, 'b'),
     job('behind-cancelled', 11_001, 'b'),
     job('other', 9_000, 'a', { queue: 'chat' }),
+    job('raced', 9_000, 'b', { queue: 'chat' }),
   ])
   advance(fixture, 20_000)
   await driven.follow(log)
@@ -243,8 +245,19 @@ test('ORDER-9: after a start, only a grant that could be out of order awaits the
   await driven.restart()
   append(log, [
     { type: 'CancelTask', key: 'default/cancelled', expectedVersion: 0, requestHash: 0 },
+    { type: 'CancelTask', key: 'default/raced', expectedVersion: 0, requestHash: 0 },
   ])
-  assert.ok(await grant('other'))
+  for (const id of ['raced', 'deleted', 'report@20270101T000000.000Z']) {
+    assert.ok(!(await grant(id)))
+    assert.ok(driven.replica.isLoading, `the refused grant of ${id} holds up no writes`)
+  }
+  const schedule = { key: 'default/report', expectedVersion: 0, requestHash: 0 }
+  const upkeep: Command[] = [
+    { type: 'ResumeSchedule', ...schedule, atMs: fromMs, catchUp: false, isManual: false },
+    { type: 'RemoveSchedule', ...schedule, cancelsRuns: false, memoryMs: 0 },
+  ]
+  assert.ok(await grant('other', ...upkeep))
+  assert.ok(driven.replica.isLoading, "nor does the leader's upkeep of schedules")
   assert.equal(driven.replica.findOldBacklog()?.orderLagMs, 4_000, 'a flush keeps what is unread')
   assert.ok(!(await grant('behind-jittered')))
   assert.ok(await grant('many-0'))

@@ -133,7 +133,7 @@ export class DueIndexLoader {
   awaitOrderFor(batch: CommandBatch): Promise<void> | undefined {
     const { machine } = this.source
     const { unread } = machine.paging.order
-    if (unread?.isNeededBy(batch, (key) => machine.readTask(key)) !== true) return undefined
+    if (unread?.isNeededBy(batch, machine) !== true) return undefined
     return new Promise((resolve) => (this.onProgress = resolve))
   }
 

@@ -7,7 +7,10 @@
 
 import type { Command, CommandBatch } from '../command.ts'
 import { qualifyQueue } from '../qualified-name.ts'
-import type { TaskRecord } from '../records/records.ts'
+import type { TaskDefinition, TaskRecord } from '../records/records.ts'
+import { lifeOf, type ScheduleRecord } from '../records/schedule-records.ts'
+import { parseOccurrenceKey } from '../schedules/occurrence-name.ts'
+import { hasCallbackForm } from '../tasks/callback-key.ts'
 import { comparePositions, type DuePosition } from '../timers/positions.ts'
 
 /** A leader puts these before its grants. None gives a task another queue or ordering key. */
@@ -21,7 +24,16 @@ const keepingTypes: ReadonlySet<Command['type']> = new Set([
   'CompleteAttempts',
   'ExpireTasks',
   'StepSchedule',
+  'ResumeSchedule',
+  'RemoveSchedule',
+  'RaiseLevel',
 ])
+
+/** Reads the records as they are before the entry. */
+interface Records {
+  readTask(key: string): TaskRecord | undefined
+  readSchedule(key: string): ScheduleRecord | undefined
+}
 
 export class UnreadOrder {
   /**
@@ -38,27 +50,40 @@ export class UnreadOrder {
     this.#lagMs = lagMs
   }
 
-  /**
-   * Returns whether the entry must wait for more timers. `read` sees the tasks before the entry.
-   */
-  isNeededBy({ commands }: CommandBatch, read: (key: string) => TaskRecord | undefined): boolean {
+  /** Returns whether the entry must wait for more timers. Clients' writes then wait behind it. */
+  isNeededBy({ commands }: CommandBatch, records: Records): boolean {
     let mayBeEdited = false
     for (const command of commands) {
       mayBeEdited ||= !keepingTypes.has(command.type)
       if (command.type !== 'GrantLeases') continue
-      if (mayBeEdited || command.keys.some((key) => this.#mayBeBehind(read(key)))) return true
+      if (mayBeEdited || command.keys.some((key) => this.#mayBeBehind(key, records))) return true
     }
     return false
   }
 
-  #mayBeBehind(task: TaskRecord | undefined): boolean {
-    // The entry itself could create a run or a callback with this key.
-    if (task === undefined || task.endReason !== 'NONE') return true
-    const { queue, fireAtMs, extra } = task.definition
-    if (extra?.orderingKey === undefined || !this.#queues.has(qualifyQueue(task.key, queue)))
-      return false
+  #mayBeBehind(key: string, records: Records): boolean {
+    const task = records.readTask(key)
+    // Usually a cancel or a deletion has overtaken the grant, which every replica then refuses.
+    const isGone = task === undefined || task.endReason !== 'NONE'
+    if (isGone && this.#mayBeCreated(key, records)) return true
+    if (task === undefined || !this.#isUnread(key, task.definition)) return false
     // The entry could end the wait of a run or of a group's member, which moves its scheduled time.
     if (task.origin !== undefined || task.extra?.family !== undefined) return true
+    const { fireAtMs } = task.definition
     return comparePositions(this.last, { dueMs: fireAtMs + this.#lagMs, number: task.number }) < 0
+  }
+
+  /** Whether the entry itself could give this key to a callback or a run whose order is unread. */
+  #mayBeCreated(key: string, records: Records): boolean {
+    const scheduleKey = parseOccurrenceKey(key)
+    if (scheduleKey === undefined) return hasCallbackForm(key)
+    const schedule = records.readSchedule(scheduleKey)
+    if (schedule === undefined) return false
+    const overrides = lifeOf(schedule).buffer.flatMap(({ definition }) => definition ?? [])
+    return [schedule.template, ...overrides].some((one) => this.#isUnread(key, one))
+  }
+
+  #isUnread(key: string, { queue, extra }: TaskDefinition): boolean {
+    return extra?.orderingKey !== undefined && this.#queues.has(qualifyQueue(key, queue))
   }
 }
