@@ -8,7 +8,7 @@ export type Origin =
   | { readonly type: 'queue'; readonly queue: string }
   /** A wait list has released it, and counts it against its room until the leader takes it. */
   | { readonly type: 'released'; readonly waitList: string }
-  /** Its pause has ended. That may have covered many queues, each of which gets its own flow. */
+  /** The same for a wait list that mixes queues, such as a pause's. Each gets its own flow. */
   | { readonly type: 'resumed'; readonly waitList: string; readonly queue: string }
   /** It has a permit and waits for its host, apart from the tasks that have yet to ask for one. */
   | { readonly type: 'permitted'; readonly queue: string }

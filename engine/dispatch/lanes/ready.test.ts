@@ -125,3 +125,22 @@ test('READY-4: what is held waits at its place until that is released, or its re
   assert.deepEqual([lanes.releasedFrom('d'), lanes.releasedFrom('a')], ['', x])
   lanes.checkInvariants()
 })
+
+for (const list of [{ type: 'handshake' }, { type: 'archive', untilMs: 1 }] as const) {
+  test(`TURN-7: a task that leaves the ${list.type} wait list gets no turn of another queue`, () => {
+    const [lanes, waitList] = [new ReadyLanes(), waitListKey(list)]
+    for (const queue of ['n/sorting', 'n/other']) {
+      const share = { ...noShare, origin: { type: 'queue', queue } } as const
+      lanes.addParked(`${queue}-task`, waitList, { lane: 0, share })
+    }
+    lanes.release({ waitList, lane: 0 }, 2)
+    const isWanted = (queue: string): boolean => queue !== 'n/sorting'
+    assert.ok(lanes.prioritizeQueues(0, isWanted))
+    assert.equal(lanes.take(0), 'n/other-task')
+    assert.ok(!lanes.prioritizeQueues(0, isWanted))
+    assert.deepEqual(
+      [lanes.releasedFrom('n/other-task'), lanes.releasedCount(waitList)],
+      [waitList, 1],
+    )
+  })
+}

@@ -47,6 +47,8 @@ export class ReadyLanes {
   readonly #namesByType: Partial<Record<WaitListType, Set<string>>> = {}
   /** The `home` lane of each parked key. */
   readonly #homes = new NumberColumn()
+  /** Counts the ready keys in the `resumed` flows of each wait list. */
+  readonly #resumedCounts = new Map<string, number>()
   #parkedCount = 0
   /** A key that was parked without being taken first. The next audit reports it. */
   #strayKey: string | undefined
@@ -68,7 +70,15 @@ export class ReadyLanes {
     const id = this.ids.add(key)
     this.memory.charge(id, key, lane, share)
     this.#lanes.queue(lane).add(id, share, isFirst)
-    this.size += 1
+    this.#countReady(share.origin, 1)
+  }
+
+  #countReady(origin: Origin, change: number): void {
+    this.size += change
+    if (origin.type !== 'resumed') return
+    const count = (this.#resumedCounts.get(origin.waitList) ?? 0) + change
+    if (count === 0) this.#resumedCounts.delete(origin.waitList)
+    else this.#resumedCounts.set(origin.waitList, count)
   }
 
   /** Must be called when a further timer is found for a key that is queued. */
@@ -220,9 +230,9 @@ export class ReadyLanes {
     return parked.sizeOf({ type: 'queue', queue }) + parked.sizeOf({ type: 'permitted', queue })
   }
 
-  /** Counts the keys that a wait list, other than a pause's, has released and that are ready. */
+  /** Counts the keys that a wait list has released and that are ready. */
   releasedCount(waitList: string): number {
-    return this.#lanes.sizeOf(releasedBy(waitList))
+    return this.#resumedCounts.get(waitList) ?? this.#lanes.sizeOf(releasedBy(waitList))
   }
 
   /**
@@ -259,7 +269,8 @@ export class ReadyLanes {
     const id = this.ids.find(key)
     const home = this.#homes.get(id)
     const { name, weight, flow } = this.#remove(id)
-    this.add(key, home, { origin: buildNextOrigin(waitList, flow.origin), key: name, weight })
+    const origin = buildNextOrigin(waitList, flow.origin)
+    this.add(key, home, { origin, key: name, weight })
   }
 
   /** Takes a parked or ready key; returns whether it was either. */
@@ -349,7 +360,7 @@ export class ReadyLanes {
     lane.remove(id)
     this.memory.beginMove(id, this.ids.keyOf(id))
     this.ids.delete(id)
-    if (lane.waitList === '') this.size -= 1
+    if (lane.waitList === '') this.#countReady(place.flow.origin, -1)
     else {
       this.#parkedCount -= 1
       if (lane.size === 0 && this.parkedCount(lane.waitList) === 0) {
@@ -413,7 +424,8 @@ function buildNextOrigin(waitList: string, parked: Origin): Origin {
   // A task that has only waited for its predecessor has no capacity reserved.
   if (type === 'order') return parked
   // If queues shared a flow, a task could pass the unread, more urgent ones of its own (TURN-7).
-  if (type === 'pause') return { type: 'resumed', waitList, queue: queueOfOrigin(parked) }
+  if (type === 'pause' || type === 'handshake' || type === 'archive')
+    return { type: 'resumed', waitList, queue: queueOfOrigin(parked) }
   return releasedBy(waitList)
 }
 
