@@ -221,6 +221,7 @@ export class GrantPlanner {
     assert(this.#slotCount === 0, 'DISPATCH-2: a pass uses or returns the slots that it reserves')
     replica.due.audit(isFull)
     limits.audit(isFull)
+    this.#handshakes?.audit()
     for (const queues of this.#resources) queues.audit(replica.due, isFull)
   }
 

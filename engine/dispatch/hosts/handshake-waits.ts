@@ -5,6 +5,7 @@
 //   REUSE-8. Only a task that needs a handshake waits for one, and beyond the queue it holds no
 //       lease or slot. It goes on when the queue has room, or as soon as its host is warm.
 
+import { assert } from '#base/assert'
 import type { HandshakeBacklog } from '#engine/delivery/handshake-backlog'
 import { hostOfTask } from '#engine/shard/task-host'
 import { handshakeWaitList } from '#engine/dispatch/lanes/wait-list'
@@ -98,6 +99,10 @@ export class HandshakeWaits implements StartCondition {
   /** Called when the entry with the grants is settled. The executor counts those that started. */
   settleGrants(): void {
     for (const origin of this.#planned.splice(0)) this.#backlog.release(origin)
+  }
+
+  audit(): void {
+    assert(this.#planned.length === 0, 'DISPATCH-2: a pass returns the handshakes that it reserves')
   }
 
   /** Releases about `limit` tasks at most. */
