@@ -6,12 +6,14 @@ import { test } from 'node:test'
 import { encodeSpec, type Spec } from '#engine/shard/codec/task-spec'
 import type { AttemptRecord, FailureKind } from '#machine'
 import { hostOfTask } from '#engine/shard/task-host'
+import { staleConnectionType } from './failures.ts'
 import { toHostSignal } from './host-of.ts'
 
 const attempt = (
   outcome: AttemptRecord['outcome'],
   status = 0,
   kind: FailureKind = 'NONE',
+  errorType: string = '',
 ): AttemptRecord => ({
   attempt: 1,
   token: 1,
@@ -25,7 +27,7 @@ const attempt = (
   response: new Uint8Array(0),
   details: {
     kind,
-    errorType: '',
+    errorType,
     contentType: '',
     truncated: false,
     grantedAtMs: 0,
@@ -49,6 +51,7 @@ test('a host answers, asks for less, is silent, or nothing is known of it', () =
     ['NONE', attempt('FAILED_PERMANENT', 0, 'BLOCKED')],
     ['NONE', attempt('FAILED_PERMANENT', 0, 'CONFIGURATION')],
     ['NONE', attempt('TARGET_DISABLED', 0, 'TARGET_DISABLED')],
+    ['NONE', attempt('BROKEN_OFF', 0, 'CONNECT', staleConnectionType)],
     ['NONE', attempt('NOT_SENT')],
     ['NONE', attempt('LEASE_EXPIRED')],
     ['NONE', attempt('CANCELLED')],

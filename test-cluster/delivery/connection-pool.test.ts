@@ -128,6 +128,8 @@ async function play(t: TestContext, seed: number): Promise<void> {
         )
         needsNewConnection = true
       }
+      // After another task has failed the test, the stopped executor would refuse this for ever.
+      assert.ok(executor.room > 0, 'the executor has stopped')
       if (ended.outcome !== 'NOT_SENT') attempt += 1
     }
   }

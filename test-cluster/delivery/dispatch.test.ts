@@ -256,7 +256,7 @@ test("idle nodes take over the tasks that wait for their leader's handshakes (LE
     assert.ok(Math.min(...counts) > 200, `the nodes sent ${counts.join(', ')}`)
   }))
 
-test('stale connections are retried at once on the same node, and open no breaker (REUSE-5)', () => {
+test('stale connections are retried at once on the same node (REUSE-5)', () => {
   const seen = new Set<string>()
   const details = {
     kind: 'CONNECT',
