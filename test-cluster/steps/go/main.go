@@ -21,6 +21,7 @@ import (
 	"schedd.invalid/schedd.git/clients/go/schedd"
 )
 
+// Ms is a pointer so that a zero stays in the payload of a child, where the model reads its timeouts.
 type instruction struct {
 	Type         string          `json:"type"`
 	Name         string          `json:"name"`
@@ -29,7 +30,7 @@ type instruction struct {
 	FailureCount int             `json:"failureCount,omitempty"`
 	WorkMs       int             `json:"workMs,omitempty"`
 	PauseMs      int             `json:"pauseMs,omitempty"`
-	Ms           int             `json:"ms,omitempty"`
+	Ms           *int            `json:"ms,omitempty"`
 	Tool         int             `json:"tool,omitempty"`
 	Stalls       bool            `json:"stalls,omitempty"`
 	Program      []instruction   `json:"program,omitempty"`
@@ -107,9 +108,9 @@ func (p pass) execute(ctx context.Context, one instruction, value string) (strin
 	child := input{one.Program, value, p.path + "/" + one.Name, one.Doom}
 	switch {
 	case one.Type == "sleep":
-		return value, p.job.Sleep(ctx, one.Name, millis(one.Ms))
+		return value, p.job.Sleep(ctx, one.Name, millis(*one.Ms))
 	case one.Type == "signal":
-		answer, arrived, err := schedd.WaitFor[approval](ctx, p.job, one.Name, millis(one.Ms))
+		answer, arrived, err := schedd.WaitFor[approval](ctx, p.job, one.Name, millis(*one.Ms))
 		if arrived != (answer.By != "") {
 			answer.By = "a value that contradicts arrived"
 		}
