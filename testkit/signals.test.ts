@@ -275,3 +275,26 @@ test('a loop notices a signal by racing its wait against a sleep of zero', async
   await clock.advance('1m')
   assert.equal(await handle.result(), 1)
 })
+
+test('SIGNAL-1: a run that waits for an earlier one accepts signals, up to a limit', async (t) => {
+  const review = defineReview()
+  const { clock, client, listSteps } = await working(t, review)
+  const task = { worker: { handler: 'review' }, payload: Buffer.from('""') }
+  const schedule = { scheduleId: 'hourly', cron: '0 1-7 1 1 *', task }
+  await client.schedules.create({ ...schedule, overlap: 'BUFFER_ALL' })
+  await clock.advance('6h1s')
+  const [first] = (await client.listTasks({ scheduleId: 'hourly' })).tasks
+  const runAt = (hour: number) => review.handle(first?.taskId.replace('T01', `T0${hour}`) ?? '')
+  assert.equal(await runAt(2).signal('approval', ada), 'DELIVERED')
+  assert.equal(await runAt(2).signal('approval', { by: 'bob' }), 'REPEATED')
+  assert.equal(await listSteps(runAt(2).id), 'approval EARLY')
+  const large = 'x'.repeat(250_000)
+  for (const hour of [2, 3, 4, 5]) await runAt(hour).signal('large', large)
+  await assert.rejects(runAt(6).signal('large', large), /once it has started/)
+  await clock.advance('1h')
+  assert.equal(await runAt(7).signal('approval', ada), 'DELIVERED', 'no later run is skipped')
+  await runAt(1).signal('approval', { by: 'eve' })
+  await clock.advance('1m')
+  assert.equal(await runAt(2).result(), 'ada')
+  assert.equal(await listSteps(runAt(3).id), 'approval WAITING, large EARLY')
+})

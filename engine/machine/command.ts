@@ -665,6 +665,7 @@ export type StepFault =
   | 'SUCCEEDED_LATE'
   | 'NOT_A_SIGNAL'
   | 'CANNOT_WAIT'
+  | 'BUFFER_FULL'
 
 /** Which rule of groups a command would break. */
 export type GroupFault =

@@ -85,7 +85,7 @@ export const limits = {
    * How many redriven runs may wait for other runs of one schedule. Further redrives are refused.
    */
   redrivesWaitingMax: 10_000,
-  /** The total size of the payload overrides of one schedule's buffered runs. */
+  /** The total size of the payload overrides and signals of one schedule's buffered runs. */
   bufferedBytesMax: 1 << 20,
   /**
    * How many past pauses a schedule stores until their occurrences have been processed. Beyond this

@@ -24,6 +24,9 @@ const sentences: Readonly<Record<StepFault, string>> = {
   CANNOT_WAIT:
     'cannot wait for a signal: only a job can, and only without an ordering key or at-most-once ' +
     'delivery',
+  BUFFER_FULL:
+    `is a buffered run, and those of one schedule hold at most ${limits.bufferedBytesMax >> 20} ` +
+    'MiB of signals and payloads; send the signal again once it has started',
   STORED_LATE:
     "is no longer leased under this token, but the step's result is stored; take no further " +
     'step, because another attempt continues the job',

@@ -107,7 +107,10 @@ export interface BufferedRun {
   readonly listedTimes?: readonly number[] | undefined
 }
 
-/** What clients know of a task that a pause has taken back. The run's next task inherits it. */
+/**
+ * What clients know of a task that a pause has taken back, or of a buffered run that they have
+ * signalled. The run's next task inherits it.
+ */
 export interface WithdrawnTask {
   readonly version: number
   readonly requests: readonly IdempotencyRecord[]

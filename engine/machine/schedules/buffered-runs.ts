@@ -1,12 +1,16 @@
 // An occurrence of a schedule that has to wait for earlier runs is kept in the schedule's buffer.
-// It has a task id but no task record yet. This file lets clients read and cancel it by that id.
+// It has a task id but no task record yet. Clients can read, signal and cancel it by that id.
 //   SCHEDULE-14. A buffered occurrence that is cancelled becomes a CANCELLED task and never starts.
 
+import { defined } from '#base/assert'
 import { isRuleActive } from '../level.ts'
+import { limits } from '../limits.ts'
 import { occurrenceKey, extractScheduleKey } from './occurrence-name.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { type BufferedRun, lifeOf, type ScheduleRecord } from '../records/schedule-records.ts'
+import type { Signal } from '../records/step-records.ts'
 import { changeSchedule, insertTask, removeTask, type State } from '../state.ts'
+import { bufferedBytes } from '../store/record-sizes.ts'
 import { buildInitialTask, plainTask } from '../tasks/task-rules.ts'
 
 interface Records {
@@ -41,7 +45,7 @@ export function previewBufferedRun(schedule: ScheduleRecord, buffered: BufferedR
   return Object.assign(task, buildInheritedFields(buffered))
 }
 
-/** Builds the fields that a run takes from its earlier task, if a pause has taken one back. */
+/** Builds the fields that a run's task starts with, after a pause or a signal in the buffer. */
 export function buildInheritedFields({
   withdrawn,
 }: BufferedRun): Pick<TaskRecord, 'version' | 'requests' | 'extra'> | undefined {
@@ -71,14 +75,37 @@ export function readTaskOrBufferedRun(records: Records, key: string): TaskRecord
   return run === undefined ? task : previewBufferedRun(schedule, run)
 }
 
-/** Reads the target of a cancel or a delete. Call `storeIfBuffered` before changing it. */
-export function readCancellable(state: State, key: string): TaskRecord | undefined {
+/** The result may be a preview, so call `storeIfBuffered` before changing it. */
+export function readIncludingBuffered(state: State, key: string): TaskRecord | undefined {
   if (!isRuleActive(state, 'bufferedRunsCanBeCancelled')) return state.tasks.read(key)
   const records: Records = {
     readTask: (taskKey) => state.tasks.read(taskKey),
     readSchedule: (scheduleKey) => state.schedules.read(scheduleKey),
   }
   return readTaskOrBufferedRun(records, key)
+}
+
+/**
+ * Keeps early signals for the task that a buffered occurrence will become. Returns false if they
+ * do not fit into the schedule's record, which all its buffered runs share.
+ */
+export function bufferSignals(
+  state: State,
+  { origin, version, requests }: TaskRecord,
+  earlySignals: readonly Signal[],
+): boolean {
+  const { scheduleKey, nominalMs } = defined(origin, 'a buffered run has a schedule')
+  const schedule = state.schedules.read(scheduleKey) as ScheduleRecord
+  const buffer = lifeOf(schedule).buffer.map((run) =>
+    run.nominalMs === nominalMs
+      ? { ...run, withdrawn: { ...run.withdrawn, version, requests, earlySignals } }
+      : run,
+  )
+  if (bufferedBytes(buffer) > limits.bufferedBytesMax) return false
+  changeSchedule(state, schedule, (s) => {
+    s.life = { ...lifeOf(s), buffer }
+  })
+  return true
 }
 
 /**

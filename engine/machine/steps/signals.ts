@@ -1,6 +1,6 @@
 // Applies SignalTask. A signal is a step's result, which a client supplies instead of a worker.
 //   SIGNAL-1. A delivered signal ends the wait of its name, even if it came first, and no other
-//       wait. A task loses its signals only together with its idempotency key.
+//       wait. A task loses its signals only together with its idempotency key or its record.
 //   SIGNAL-2. The first signal of a name stays, and only its sender is told that it was delivered.
 //   SIGNAL-3. The time at which the command is applied decides between a signal and its timeout,
 //       however long a pause or a backlog then keeps the job from running.
@@ -13,6 +13,7 @@ import type { Outcome, SignalTask, StepFault } from '../command.ts'
 import { limits } from '../limits.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { noSteps, type Signal, type StepRecord } from '../records/step-records.ts'
+import { bufferSignals, isBufferedRun, readIncludingBuffered } from '../schedules/buffered-runs.ts'
 import { amendSteps, ok, type State } from '../state.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
 import { notFound } from '../tasks/write-preconditions.ts'
@@ -22,7 +23,7 @@ import { markUnseen } from './step-order.ts'
 import { announceUnseenEnd } from './step-waits.ts'
 
 export function signalTask(state: State, { key, name, result, sender }: SignalTask): Outcome {
-  const task = state.tasks.read(key)
+  const task = readIncludingBuffered(state, key)
   if (task === undefined) return notFound
   const { version } = task
   const step = findStep(task, name)
@@ -35,12 +36,20 @@ export function signalTask(state: State, { key, name, result, sender }: SignalTa
   const stepFault = findSignalFault(task, step, result)
   if (stepFault !== undefined) return { ok: false, code: 'STEP_REFUSED', version, stepFault }
   const signal = { name, result: copyResult(result), sender, arrivedAtMs: presentMs(state) }
-  if (step === undefined)
-    amendSteps(state, task, { earlySignals: [...(task.extra?.earlySignals ?? []), signal] })
-  else completeWait(state, task, step, signal)
+  if (step !== undefined) completeWait(state, task, step, signal)
+  else if (!keepEarlySignal(state, task, signal))
+    return { ok: false, code: 'STEP_REFUSED', version, stepFault: 'BUFFER_FULL' }
   // A debounce has given this job a successor, and may cancel it when its running attempt ends.
   const isAtRisk = task.extra?.isReplaced === true
   return { ...ok(task.version), signal: 'DELIVERED', ...(isAtRisk && { signalledTask: key }) }
+}
+
+/** Returns false if there is no room for the signal. */
+function keepEarlySignal(state: State, task: TaskRecord, signal: Signal): boolean {
+  const earlySignals = [...(task.extra?.earlySignals ?? []), signal]
+  if (isBufferedRun(task)) return bufferSignals(state, task, earlySignals)
+  amendSteps(state, task, { earlySignals })
+  return true
 }
 
 /**

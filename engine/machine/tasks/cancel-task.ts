@@ -2,7 +2,7 @@
 
 import { appendAttempt } from '../attempts/attempt-list.ts'
 import { buildUnreportedAttempt } from '../attempts/attempts.ts'
-import { readCancellable, storeIfBuffered } from '../schedules/buffered-runs.ts'
+import { readIncludingBuffered, storeIfBuffered } from '../schedules/buffered-runs.ts'
 import type { CancelTask, DeleteTask, Outcome } from '../command.ts'
 import {
   findRequest,
@@ -36,7 +36,7 @@ import {
 } from './write-preconditions.ts'
 
 export function cancelTask(state: State, command: CancelTask): Outcome {
-  let task = readCancellable(state, command.key)
+  let task = readIncludingBuffered(state, command.key)
   if (task === undefined) return notFound
   if (task.state === 'CANCELLED') {
     if (command.operation === undefined) clearCancelMark(state, task)
@@ -118,7 +118,7 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
   // Check this first, because a delayed repetition must not delete a new task with the same id.
   const before = findRememberedRequest(state, key, hash)
   if (before !== undefined) return withInFlightAttempt(ok(0, true), before.attempt ?? 0)
-  let task = readCancellable(state, key)
+  let task = readIncludingBuffered(state, key)
   if (task === undefined) return notFound
   const refused = refuseIfVersionDiffers(task, expectedVersion) ?? refuseIfStillNeeded(state, task)
   if (refused !== undefined) return refused
