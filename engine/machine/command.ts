@@ -719,6 +719,8 @@ export type Outcome =
       readonly signal?: 'DELIVERED' | 'REPEATED' | 'TOO_LATE'
       /** The key of a replaced job whose signals do not pass to its successor. */
       readonly signalledTask?: string
+      /** The keys of the future runs that a rewind has taken back, and whose signals are lost. */
+      readonly signalledRuns?: readonly string[]
     }
   | {
       readonly ok: false

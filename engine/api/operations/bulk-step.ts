@@ -10,6 +10,7 @@ import { apiLimits } from '#proto'
 import type { ShardContext } from '../request/context.ts'
 import { toGroupError } from '../request/group-refusals.ts'
 import { deadlineOf, buildWriteRequest } from '../request/shard-calls.ts'
+import { addNote } from './operation-notes.ts'
 import type { OperationStep, PageOptions, PageResult } from './operation-runner.ts'
 
 /** The parameters and outcome counts of one page of records in one shard. */
@@ -208,6 +209,8 @@ export async function changeRecords<R>(
   for (const [i, { key }] of commands.entries()) {
     const outcome = outcomes[i]
     if (outcome === undefined) throw new SchedulerError('INTERNAL', 'a command has no outcome')
+    if (outcome.ok)
+      for (const run of outcome.signalledRuns ?? []) addNote(tally, 'SIGNALS_DROPPED', run)
     if (outcome.ok && !outcome.repeated) tally.succeeded += 1
     else if (outcome.ok || harmlessCodes.some((code) => code === outcome.code)) tally.unchanged += 1
     else if (outcome.code === 'VERSION_MISMATCH') conflicts.push(key)

@@ -6,6 +6,7 @@
 import type { CorrectScheduleTimes, Outcome } from '../command.ts'
 import type { TaskRecord } from '../records/records.ts'
 import {
+  type BufferedRun,
   hasReachedRunsMax,
   isOwn,
   lifeOf,
@@ -13,6 +14,7 @@ import {
   type ScheduleLife,
 } from '../records/schedule-records.ts'
 import { uncountRun } from '../schedules/jittered-runs.ts'
+import { occurrenceKey } from '../schedules/occurrence-name.ts'
 import { scheduleOf } from '../schedules/run-slots.ts'
 import { reviseSchedule, startBufferedRuns, updateScheduleEnd } from '../schedules/schedule-runs.ts'
 import { changeSchedule, ok, type State, withdrawTask } from '../state.ts'
@@ -45,7 +47,14 @@ export function correctScheduleTimes(state: State, { key }: CorrectScheduleTimes
   })
   startBufferedRuns(state, schedule)
   updateScheduleEnd(state, schedule)
-  return ok(schedule.version)
+  const signalledRuns = life.buffer
+    .filter((run) => isPremature(run, nowMs) && run.withdrawn?.earlySignals !== undefined)
+    .map(({ nominalMs }) => occurrenceKey(key, nominalMs))
+  return { ...ok(schedule.version), ...(signalledRuns.length > 0 && { signalledRuns }) }
+}
+
+function isPremature({ nominalMs, source }: BufferedRun, nowMs: number): boolean {
+  return nominalMs > nowMs && isOwn(source)
 }
 
 /**
@@ -85,7 +94,7 @@ function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
       .filter(({ fromMs }) => fromMs < nowMs)
       .map(({ fromMs, untilMs }) => ({ fromMs, untilMs: Math.min(untilMs, nowMs) })),
     buffer: life.buffer
-      .filter((run) => run.nominalMs <= nowMs || !isOwn(run.source))
+      .filter((run) => !isPremature(run, nowMs))
       .map((run) =>
         isOwn(run.source) ? run : { ...run, fireAtMs: Math.min(run.fireAtMs, nowMs) },
       ),

@@ -19,6 +19,7 @@ import {
   type State,
 } from '../state.ts'
 import { restartWrongBackoffs } from '../steps/step-backoffs.ts'
+import { hasReceivedSignals } from '../steps/step-list.ts'
 import { wakeIfSooner } from '../steps/step-waits.ts'
 import { exclusiveKeyOf, reserve } from '../tasks/idempotency.ts'
 import { isRestored } from '../tasks/lost-period.ts'
@@ -40,13 +41,11 @@ export function correctTaskTimes(state: State, command: CorrectTaskTimes): Outco
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
   const readings = { clockMs: command.rewoundFromMs, presentMs: presentMs(state) }
-  const changes = [
-    correctDedupeWindow(state, task),
-    correctFamilyTimers(state, task),
-    hasEnded(task)
-      ? correctEnd(state, task)
-      : withdrawFutureRun(state, task) || correctWaits(state, task, readings, command.movesDelays),
-  ]
+  const changes = [correctDedupeWindow(state, task), correctFamilyTimers(state, task)]
+  if (withdrawFutureRun(state, task))
+    return { ...ok(task.version), ...(hasReceivedSignals(task) && { signalledRuns: [task.key] }) }
+  if (hasEnded(task)) changes.push(correctEnd(state, task))
+  else changes.push(correctWaits(state, task, readings, command.movesDelays))
   return ok(task.version, !changes.includes(true))
 }
 

@@ -179,3 +179,23 @@ test('a pause that began under the wrong clock is corrected, although it was ren
     assert.equal((await rewind(scene)).succeededCount, '2', 'the task and the schedule')
   })
 })
+
+test('SIGNAL-1: a rewind counts the future runs whose signals it drops', async () => {
+  await playScene(lone, async (scene) => {
+    const spec = { times: [toTimestamp(scene.nowMs + 2 * hourMs + 30_000) ?? {}] }
+    const taskTemplate = { target: { worker: { handler: 'review' } } }
+    for (const scheduleId of ['pending', 'buffered', 'unsignalled']) {
+      const jittered = { ...spec, jitter: toDuration(12 * hourMs) }
+      await scene.call('CreateSchedule', { schedule: { scheduleId, spec: jittered, taskTemplate } })
+    }
+    await jumpAhead(scene)
+    await scene.pass(40)
+    const { tasks } = await scene.call('ListTasks', {})
+    for (const { taskId } of tasks.filter((task) => /^(?:pending|buffered)@/.test(task.taskId)))
+      await scene.call('SignalTask', { taskId, name: 'veto', value: 'true' })
+    await scene.call('PauseSchedule', { scheduleId: 'buffered' })
+    await setClock(scene, 0)
+    const { notes } = await rewind(scene)
+    assert.equal(notes.map(({ code, count }) => `${code} ${count}`).join(), 'SIGNALS_DROPPED 2')
+  })
+})
