@@ -247,7 +247,7 @@ test('ORDER-9: after a start, only a grant that could be out of order awaits the
     { type: 'CancelTask', key: 'default/cancelled', expectedVersion: 0, requestHash: 0 },
     { type: 'CancelTask', key: 'default/raced', expectedVersion: 0, requestHash: 0 },
   ])
-  for (const id of ['raced', 'deleted', 'report@20270101T000000.000Z']) {
+  for (const id of ['raced', 'deleted', 'raced@callback-7', 'report@20270101T000000.000Z']) {
     assert.ok(!(await grant(id)))
     assert.ok(driven.replica.isLoading, `the refused grant of ${id} holds up no writes`)
   }

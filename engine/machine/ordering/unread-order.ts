@@ -10,7 +10,6 @@ import { qualifyQueue } from '../qualified-name.ts'
 import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { lifeOf, type ScheduleRecord } from '../records/schedule-records.ts'
 import { parseOccurrenceKey } from '../schedules/occurrence-name.ts'
-import { hasCallbackForm } from '../tasks/callback-key.ts'
 import { comparePositions, type DuePosition } from '../timers/positions.ts'
 
 /** A leader puts these before its grants. None gives a task another queue or ordering key. */
@@ -73,10 +72,11 @@ export class UnreadOrder {
     return comparePositions(this.last, { dueMs: fireAtMs + this.#lagMs, number: task.number }) < 0
   }
 
-  /** Whether the entry itself could give this key to a callback or a run whose order is unread. */
+  /** Whether the entry itself could give this key to a run whose order is unread. */
   #mayBeCreated(key: string, records: Records): boolean {
     const scheduleKey = parseOccurrenceKey(key)
-    if (scheduleKey === undefined) return hasCallbackForm(key)
+    // The entry could also create a callback, but a callback has no ordering key.
+    if (scheduleKey === undefined) return false
     const schedule = records.readSchedule(scheduleKey)
     if (schedule === undefined) return false
     const overrides = lifeOf(schedule).buffer.flatMap(({ definition }) => definition ?? [])

@@ -18,7 +18,6 @@ import {
 } from '../records/records.ts'
 import { insertTask, type State } from '../state.ts'
 import type { TaskState } from '../records/states.ts'
-import { callbackKey } from './callback-key.ts'
 import { plainTask } from './task-rules.ts'
 import { presentMs } from '../timers/present.ts'
 
@@ -84,6 +83,11 @@ function chooseCallbackKey(state: State, task: TaskRecord, event: CallbackEvent)
     const key = callbackKey(task.key, number)
     if (state.tasks.read(key) === undefined) return key
   }
+}
+
+/** Builds a callback's key in a form that hashes to the same shard as its task's key. */
+function callbackKey(key: string, number: number): string {
+  return `${key}${key.includes('@') ? '~' : '@'}callback-${number}`
 }
 
 /** Copies the task as it is at the event, because its record keeps changing. */
