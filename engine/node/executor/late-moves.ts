@@ -3,7 +3,8 @@
 // name lookup fails after eight seconds, all attempts of those seconds are late together, and a
 // peer would send them in one burst.
 //   DIVERT-6. Late moves add at most a fifth to a rate. The other tasks ask for new tokens, unless
-//       they could expire meanwhile. Those keep their leases, and move at the rate's pace.
+//       they could expire meanwhile. Those keep their leases, and move at the rate's pace, or
+//       sooner if their attempt timeout demands it.
 
 import type { Clock } from '#base/clock'
 import type { LimitScope, LimitView } from '#engine/dispatch/limits/limit-view'
