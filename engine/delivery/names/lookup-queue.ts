@@ -1,5 +1,5 @@
 // Bounds the name lookups that run at a time. Each rank of names has its own threshold, so names
-// that will probably hang can never take the places of those that will probably be answered.
+// that will probably hang can never take all places from those that will probably be answered.
 // Within a rank, domains share the places evenly, because the names of one domain fail together.
 
 /** What the earlier lookups of a name suggest about the next one, best first. */
@@ -20,14 +20,20 @@ interface Waiter {
 
 export class LookupQueue {
   readonly #runningMax: Readonly<Record<Rank, number>>
+  readonly #runningMin: number
+  readonly #runningByRank: Record<Rank, number> = { PROMISING: 0, UNKNOWN: 0, FAILING: 0 }
   readonly #waiting: Record<Rank, Waiter[]> = { PROMISING: [], UNKNOWN: [], FAILING: [] }
   readonly #runningByDomain = new Map<string, number>()
   #runningCount = 0
   #takesNewest = false
 
-  /** A lookup starts while fewer than its rank's number are running, whatever their ranks. */
-  constructor(runningMax: Readonly<Record<Rank, number>>) {
+  /**
+   * A place is free for a rank while fewer than its `runningMax` lookups run, of any rank.
+   * A rank that runs fewer than `runningMin` also takes a place that is free for a better one.
+   */
+  constructor(runningMax: Readonly<Record<Rank, number>>, runningMin: number = 0) {
     this.#runningMax = runningMax
+    this.#runningMin = runningMin
   }
 
   enter(rank: Rank, domain: string = ''): Place {
@@ -35,14 +41,14 @@ export class LookupQueue {
     const { promise, resolve } = Promise.withResolvers<void>()
     let hasLeft = false
     const start = (): void => {
-      this.#addRunning(domain, 1)
+      this.#addRunning(rank, domain, 1)
       place.hasStarted = true
       resolve()
     }
     const leave = (): void => {
       if (hasLeft) return
       hasLeft = true
-      if (place.hasStarted) this.#addRunning(domain, -1)
+      if (place.hasStarted) this.#addRunning(rank, domain, -1)
       else waiting.splice(waiting.indexOf(waiter), 1)
       this.#startWaiting()
     }
@@ -54,13 +60,19 @@ export class LookupQueue {
   }
 
   #startWaiting(): void {
-    for (const rank of ranks) {
+    for (let rank = this.#chooseRank(); rank !== undefined; rank = this.#chooseRank()) {
       const waiting = this.#waiting[rank]
-      while (waiting.length > 0 && this.#runningCount < this.#runningMax[rank]) {
-        const [next] = waiting.splice(this.#chooseNext(waiting), 1)
-        next?.start()
-      }
+      const [next] = waiting.splice(this.#chooseNext(waiting), 1)
+      next?.start()
     }
+  }
+
+  /** Returns the rank that gets the next place, if one is free. */
+  #chooseRank(): Rank | undefined {
+    const contenders = ranks.filter((rank) => this.#waiting[rank].length > 0)
+    const [best] = contenders
+    if (best === undefined || this.#runningCount >= this.#runningMax[best]) return undefined
+    return contenders.find((rank) => this.#runningByRank[rank] < this.#runningMin) ?? best
   }
 
   /** Returns the index of a waiter whose domain has the fewest lookups running. */
@@ -73,10 +85,11 @@ export class LookupQueue {
     return this.#takesNewest ? counts.lastIndexOf(fewest) : counts.indexOf(fewest)
   }
 
-  #addRunning(domain: string, change: number): void {
+  #addRunning(rank: Rank, domain: string, change: number): void {
     const count = (this.#runningByDomain.get(domain) ?? 0) + change
     if (count > 0) this.#runningByDomain.set(domain, count)
     else this.#runningByDomain.delete(domain)
+    this.#runningByRank[rank] += change
     this.#runningCount += change
   }
 }

@@ -65,6 +65,11 @@ export const lookupLimits = {
    */
   searchesMax: { PROMISING: 70, UNKNOWN: 64, FAILING: 48 },
   /**
+   * Each rank gets this many places, even while a better one waits. Thousands of busy hosts with
+   * short-lived records can need refreshes without end, and no other name would get a turn.
+   */
+  searchesMin: 8,
+  /**
    * An unanswered search gives up its place after this long. A longer time lets new dead names
    * delay other new names, and a name server that is slower than this gets too many queries.
    */
@@ -85,7 +90,7 @@ export class NameLookup {
   #sources: NameSources | undefined
   #settings: NameSettings | undefined
   #readAtMs = -Infinity
-  readonly #searches = new LookupQueue(lookupLimits.searchesMax)
+  readonly #searches = new LookupQueue(lookupLimits.searchesMax, lookupLimits.searchesMin)
   readonly #systemCalls: LookupQueue
   readonly #fallback: SystemFallback
   /** Whether the name servers responded to each name's last search. */

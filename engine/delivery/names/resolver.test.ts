@@ -176,6 +176,30 @@ test("a dead domain's names do not keep another domain's waiting (NAME-1)", asyn
 })
 
 for (const history of ['is new', 'has failed']) {
+  test(`a name that ${history} does not wait for all refreshes of known names`, async (t) => {
+    let knownReply: NameReply = { addresses: ['192.0.2.1'], ttl: 1 }
+    const { ask, pass, resolver } = await setUp(t, (name) =>
+      name.startsWith('known') ? knownReply : 'SERVFAIL',
+    )
+    const length = 2 * lookupLimits.searchesMax.PROMISING
+    const known = Array.from({ length }, (_, n) => `known${n}.test`)
+    await Promise.all(known.map(ask))
+    if (history === 'has failed') await ask('shop.test')
+    await setImmediate()
+    pass(resolverLimits.ttlMsMax)
+    knownReply = 'SILENCE'
+    const lookups = [...known, 'shop.test'].map(ask)
+    const isQueued = (): boolean => resolver.awaitTurn?.('shop.test') !== undefined
+    const wasQueued = isQueued()
+    pass(lookupLimits.placeMsMax)
+    await setImmediate()
+    const isStillQueued = isQueued()
+    knownReply = 'NXDOMAIN'
+    pass(queryTimeoutMs)
+    await Promise.all(lookups)
+    assert.deepEqual([wasQueued, isStillQueued], [true, false])
+  })
+
   test(`the wait for a lookup costs no attempt if the name ${history} (REUSE-3)`, async (t) => {
     let reply: NameReply = 'SERVFAIL'
     const { ask, pass, resolve } = await setUp(t, (name) =>
@@ -193,6 +217,7 @@ for (const history of ['is new', 'has failed']) {
     const patient = send(60_000)
     pass(queryTimeoutMs)
     assert.deepEqual([hurried.outcome, (await patient).outcome], ['NOT_SENT', 'SUCCEEDED'])
+    assert.equal(hurried.error, 'never sent: this node was busy with other name lookups for 20 ms')
     await Promise.all(dead)
   })
 }

@@ -158,6 +158,12 @@ export class Connections {
     this.origins.get(computePoolName(delivery))?.remove(delivery)
   }
 
+  /** Returns whether the attempt's origin has as many connections as it may have. */
+  isAtLimit(delivery: Delivery): boolean {
+    const origin = this.origins.get(computePoolName(delivery))
+    return origin !== undefined && origin.connections.size >= this.limitOf(origin)
+  }
+
   /** Stops reusing all current connections. Attempts that are in flight continue. */
   retire(): void {
     for (const origin of this.origins.values()) {
@@ -334,6 +340,7 @@ export class Connections {
     }
     // Behind thousands of new names, the wait for a lookup can outlast the timeout (REUSE-3).
     const turn = origin.hasHostName ? resolve?.awaitTurn?.(origin.destination.host) : undefined
+    first.hasQueuedForLookup = turn !== undefined
     if (turn === undefined) send()
     else void this.awaitLookup(turn).then(send)
     return true

@@ -340,7 +340,7 @@ test('waiting for a handshake costs neither the timeout nor the attempt (REUSE-3
   const hurried = send(1, { timeoutMs: 500 })
   const patient = send(1, { timeoutMs: 1_000 })
   scene.nowMs = 900
-  assert.match(await hurried, /^NOT_SENT never sent: .* waited for other handshakes/)
+  assert.match(await hurried, /^NOT_SENT never sent: this node was busy with other TLS handshakes/)
   await until(() => executor.connectionCount === executor.inFlight)
   const witness = report(executor, buildAttempt('http://silent.example/', { timeoutMs: 500 }))
   scene.nowMs = 1_899

@@ -179,6 +179,10 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     })
   }
 
+  isAtLimit(delivery: Delivery): boolean {
+    return this.connections.isAtLimit(delivery)
+  }
+
   reported(delivery: Delivery): void {
     this.connections.withdraw(delivery)
     this.underWay.reported(delivery)
