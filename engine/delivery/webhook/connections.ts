@@ -111,8 +111,9 @@ export class Connections {
     }
     if (origin.isSecure && origin.lacksTrustedConnection(nowMs))
       policy.recordColdOrigin(name, nowMs)
-    origin.enqueue(delivery, nowMs)
-    if (origin.queueLength > origin.idle.length) origin.allowance += 1 / reuseLimits.waitsMax
+    delivery.queuedMs = nowMs
+    origin.queue.add(delivery)
+    if (origin.queue.size > origin.idle.length) origin.allowance += 1 / reuseLimits.waitsMax
     this.resize(origin, delivery.attempt.connectionsMax)
     this.serve(origin, nowMs)
   }
@@ -155,7 +156,7 @@ export class Connections {
    * handshakes, or a task with a short timeout would start at the back again and again.
    */
   withdraw(delivery: Delivery): void {
-    this.origins.get(computePoolName(delivery))?.remove(delivery)
+    this.origins.get(computePoolName(delivery))?.queue.delete(delivery)
   }
 
   /** Returns whether the attempt's origin has as many connections as it may have. */
@@ -248,8 +249,8 @@ export class Connections {
   }
 
   private reuse(origin: Origin, connection: Connection, next: Delivery, nowMs: number): void {
-    origin.remove(next)
-    const spare = origin.handshakes.length > origin.queueLength && origin.handshakes.pop()
+    origin.queue.delete(next)
+    const spare = origin.handshakes.length > origin.queue.size && origin.handshakes.pop()
     if (spare) this.handshakes.cancel(spare)
     if (spare) this.updateQueued(origin)
     this.releaseAddresses(connection)
@@ -259,7 +260,7 @@ export class Connections {
   /** Opens connections for the waiting attempts, or queues their handshakes. */
   private grow(origin: Origin, nowMs: number): void {
     while (
-      origin.queueLength > origin.handshakes.length &&
+      origin.queue.size > origin.handshakes.length &&
       origin.plannedCount < this.limitOf(origin)
     ) {
       if (this.prefersWaiting(origin, nowMs)) return this.revisit(origin)
@@ -270,11 +271,10 @@ export class Connections {
 
   /** Returns whether the origin's attempts had better share the connections that it has. */
   private prefersWaiting(origin: Origin, nowMs: number): boolean {
-    const { first } = origin
-    if (!origin.isSecure || origin.plannedCount === 0 || first === undefined) return false
+    if (!origin.isSecure || origin.plannedCount === 0) return false
     if (origin.plannedCount + 1 <= origin.allowance) return false
     // Attempts leave the queue in order, so one that may not wait ends the wait of those ahead.
-    for (let one: Delivery | undefined = first; one; one = one.next) {
+    for (const one of origin.queue) {
       if (one.attempt.needsNewConnection) return false
       if (!this.options.policy.maySaveHandshake(one.attempt, nowMs)) return false
     }
@@ -332,7 +332,7 @@ export class Connections {
     if (first === undefined || origin.connections.size >= this.limitOf(origin)) return false
     const nowMs = clock.monotonicMs()
     const mayAge = origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs)
-    origin.remove(first)
+    origin.queue.delete(first)
     const connection = this.addConnection(origin, mayAge, nowMs)
     const send = (): void => {
       if (first.isReported || connection.isClosed) this.replace(origin, connection)
@@ -401,17 +401,14 @@ export class Connections {
     // The host's other idle connections were probably dropped too, and each would cost an attempt.
     if (ended.wasStale) for (const idle of origin.idle.slice()) this.close(origin, idle)
     if (clean) origin.requestMs = nowMs - ended.sentMs
+    const { first } = origin
     const isExcess = origin.connections.size > this.limitOf(origin)
     if (!clean || ended.announcesClose || connection.isClosed || connection.isRetired || isExcess) {
       // Defer this, so that the client is not destroyed from inside its own callback and repeated
       // failures do not recurse.
       queueMicrotask(() => this.replace(origin, connection))
-    } else if (
-      origin.first &&
-      !origin.first.attempt.needsNewConnection &&
-      connection.responseCount > 1
-    ) {
-      this.reuse(origin, connection, origin.first, nowMs)
+    } else if (first && !first.attempt.needsNewConnection && connection.responseCount > 1) {
+      this.reuse(origin, connection, first, nowMs)
     } else {
       this.keepIdle(origin, connection, ended.announcesIdleTimeout)
     }

@@ -81,9 +81,6 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   readonly request: Dispatcher.DispatchOptions
   /** The index in the list of attempts in flight, which in-flight.ts maintains. */
   position = -1
-  /** Links of the origin's wait queue, maintained by origin.ts. */
-  previous: Delivery | undefined
-  next: Delivery | undefined
   queuedMs = 0
   sentMs = Infinity
   /** Whether the request was sent, and got no response or one that suggests it was not read. */

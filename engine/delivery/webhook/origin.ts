@@ -35,9 +35,8 @@ export class Origin {
   allowance = 1
   /** How long the last answered request took. */
   requestMs = 0
-  queueLength = 0
-  first: Delivery | undefined
-  #last: Delivery | undefined
+  /** The attempts that wait for a connection, oldest first. */
+  readonly queue = new Set<Delivery>()
 
   constructor(name: string, destination: Destination, nowMs: number) {
     this.name = name
@@ -45,6 +44,10 @@ export class Origin {
     this.isSecure = destination.origin.startsWith('https:')
     this.hasHostName = isIP(destination.host) === 0 && !destination.host.startsWith('[')
     this.addressesCheckedMs = nowMs
+  }
+
+  get first(): Delivery | undefined {
+    return this.queue.values().next().value
   }
 
   /** The connections that exist or wait for their handshake. */
@@ -77,30 +80,8 @@ export class Origin {
     if (nowMs - Math.max(this.first.queuedMs, this.grownMs) < patienceMs) return
     let { requestMs } = this
     for (const { sentMs } of this.connections) requestMs = Math.max(requestMs, nowMs - sentMs)
-    const needed = Math.ceil((this.queueLength * requestMs) / patienceMs)
+    const needed = Math.ceil((this.queue.size * requestMs) / patienceMs)
     this.allowance = Math.max(this.allowance, this.plannedCount + Math.max(1, needed))
     this.grownMs = nowMs
-  }
-
-  enqueue(delivery: Delivery, nowMs: number): void {
-    delivery.queuedMs = nowMs
-    delivery.previous = this.#last
-    if (this.#last === undefined) this.first = delivery
-    else this.#last.next = delivery
-    this.#last = delivery
-    this.queueLength += 1
-  }
-
-  /** Does nothing if the attempt is not queued. */
-  remove(delivery: Delivery): void {
-    const { previous, next } = delivery
-    if (previous === undefined && this.first !== delivery) return
-    if (previous === undefined) this.first = next
-    else previous.next = next
-    if (next === undefined) this.#last = previous
-    else next.previous = previous
-    delivery.previous = undefined
-    delivery.next = undefined
-    this.queueLength -= 1
   }
 }
