@@ -28,6 +28,11 @@ export const advanceIntervalMs = 3
  */
 const parkedWaitMs = 25
 const parkedIntervalMs = 100
+/**
+ * A task that was left on disk for lack of memory has no timer that would advance the clock. While
+ * a shard has such tasks, it advances at this interval, or they would be shown as not due.
+ */
+const unlistedIntervalMs = 1_000
 
 /** This bounds the work of applying one entry, and the rows that are loaded for it. */
 const removalsPerEntryMax = 256
@@ -172,7 +177,9 @@ export class ClockAdvancer {
    */
   #nextDueMs(withRemovals: boolean): number | undefined {
     const { machine, due } = this.#options.replica
-    const timerMs = due.nextDueMs(withRemovals)
+    let timerMs = due.nextDueMs(withRemovals)
+    if (machine.paging.timers.accounts.incomplete.size > 0)
+      timerMs = Math.min(timerMs ?? Infinity, machine.clockMs + unlistedIntervalMs)
     if (this.#parkedDueMs <= machine.clockMs) return timerMs
     // A test clock may stand still, so that a later time would never come.
     const canWait = this.#options.clock.expect === undefined
