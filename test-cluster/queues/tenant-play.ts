@@ -17,7 +17,7 @@ import { VirtualStream } from '../sim/virtual-stream.ts'
 import { StreamingWorker } from '../sim/workload/streaming-worker.ts'
 import { duration } from '../sim/workload/wire.ts'
 import type { Report } from './rules.ts'
-import { backoffMs, type PauseSpan, promptMs, TenantRules } from './tenant-rules.ts'
+import { backoffMs, type PauseSpan, promptMs, TenantRules, timeoutMs } from './tenant-rules.ts'
 import {
   type Crowd,
   listTenantTasks,
@@ -364,7 +364,7 @@ function toWire(task: TenantTask, zeroMs: number): SceneTask {
       ? { worker: { handler: obstacle === 'absentWorker' ? 'absent' : 'served' } }
       : webhookTo(isTroubled ? 'troubled' : tenant.namespace, `hook?${id}`).target,
     ...(task.dueMs > task.createMs && { scheduleTime: toTimestamp(zeroMs + task.dueMs) }),
-    attemptTimeout: duration(tenant.hasJobs ? 600_000 : 3_000),
+    attemptTimeout: duration(tenant.hasJobs ? 600_000 : timeoutMs),
     retryPolicy: { minBackoff: backoff, maxBackoff: backoff, maxAttempts: 100 },
     ...(userKey && { [obstacle === 'orderingKey' ? 'orderingKey' : 'concurrencyKey']: userKey }),
     ...(fairnessKey && { fairness: { key: fairnessKey } }),

@@ -11,6 +11,7 @@ import type { Obstacle, Tenant, TenantTask } from './tenant-setup.ts'
 
 export const promptMs = 2_000
 export const backoffMs = 3_000
+export const timeoutMs = 3_000
 
 const ofSickHost = ['CIRCUIT_OPEN', 'HOST_BUSY', 'RETRY_BACKOFF', 'IN_FLIGHT']
 const ofWidePause = ['CLUSTER_PAUSED', 'NAMESPACE_PAUSED']
@@ -70,8 +71,9 @@ export class TenantRules {
     const limit = nameLimit(task)
     if (limit !== undefined) this.#holders.set(limit, task)
     this.#started.add(task)
+    const endMs = task.obstacle === 'hangingHost' ? nowMs + timeoutMs : nowMs
     if (succeeds) this.waiting.delete(task)
-    else this.waiting.set(task, nowMs + backoffMs)
+    else this.waiting.set(task, endMs + backoffMs)
   }
 
   isHeldBack(task: TenantTask): boolean {
