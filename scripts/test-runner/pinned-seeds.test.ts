@@ -41,6 +41,13 @@ const pins: readonly SeededRun[] = [
     seed: 866_299_734,
     test: 'a partition that hangs delays no other, with seed 866299734',
   },
+  // Tasks that waited on disk did not advance their shard's clock, and were shown as not due.
+  {
+    file: 'test-cluster/queues/tenant-model.test.ts',
+    seed: 414_341_593,
+    seeds: 1,
+    test: 'the tenants of seed 414341593 share little memory',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {
