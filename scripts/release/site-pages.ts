@@ -9,6 +9,7 @@ export const renamedPages: Readonly<Record<string, string>> = {
   'web/icon.svg': 'public/icon.svg',
   'README.md': 'overview.md',
   'docs/README.md': 'contents.md',
+  'CHANGELOG.md': 'changelog.md',
   'ARCHITECTURE.md': 'internals/architecture.md',
   'CONTRIBUTING.md': 'internals/contributing.md',
   'SECURITY.md': 'internals/security-policy.md',
