@@ -4,7 +4,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { refusal } from '#engine/dispatch/coordinator/coordinator'
+import type { RaftGroupId } from '#base/brand'
+import { Coordinator, refusal } from '#engine/dispatch/coordinator/coordinator'
 import { CoordinatorLink } from '#engine/dispatch/permits/coordinator-link'
 import { ScopeUses } from '#engine/dispatch/permits/scope-uses'
 import { findHome } from '#engine/dispatch/coordinator/coordination'
@@ -19,6 +20,8 @@ const rate = (perSecond: number, maxBurstSize = 5): Limit => ({
 })
 const atOnce = (count: number): Limit => ({ maxConcurrentDispatches: count })
 const findPeak = (starts: Starts): number => Math.max(...starts.map(({ running }) => running))
+const noChanges = { uses: [], refunds: [], lines: [], unclaimed: [], ramps: [] }
+const idle = { ...noChanges, term: 1, clockMs: 0, unspentCount: 0 }
 
 function assertCount({ length }: Starts, min: number, max: number): void {
   assert.ok(length >= min && length <= max, `${length} starts instead of ${min} to ${max}`)
@@ -129,10 +132,41 @@ test('a report that arrives after a later one frees no slot (LIMIT-2)', async ()
   rig.setLimits({ queue: atOnce(6) })
   rig.createTasks(40)
   const { shard } = (await rig.pass(1_000))[0] ?? assert.fail()
-  const idle = { uses: [], refunds: [], lines: [], unclaimed: [], ramps: [], unspentCount: 0 }
-  const first = { ...idle, shard, term: 1, sequence: 1, isFull: true, clockMs: 0 }
+  const first = { ...idle, shard, sequence: 1, isFull: true }
   await rig.shards[findHome('default', 8) - 1]?.limits.answerReport(first)
   assertCount(await rig.pass(1_000), 0, 0)
+})
+
+test('a line whose limits change gives back the permits that it has not fetched', async () => {
+  const rig = new LimitRig()
+  rig.setLimits({ queue: atOnce(1) })
+  const { clock, limits } = rig.shards[0] ?? assert.fail()
+  const shard = 1 as RaftGroupId
+  const options = { view: limits.view, clock, term: 1, sinceMs: 0, shards: [shard] }
+  const coordinator = new Coordinator({ ...options, callShard: async () => {} })
+  const queue = 'default/mail'
+  const head = {
+    id: 1,
+    queue,
+    target: queue,
+    priority: 0,
+    key: '',
+    weight: 1,
+    agingMs: 1,
+    dueMs: 0,
+  }
+  const report = (sequence: number, scopes: string[]) => {
+    const lines = [{ ...head, scopes, count: 3 }]
+    return { ...idle, shard, sequence, isFull: sequence === 1, lines }
+  }
+  await coordinator.answer(report(1, [queue]))
+  // The line gets a second permit, but the shard reports only after the limit is gone.
+  rig.setLimits({ queue: atOnce(2) })
+  coordinator.serve()
+  rig.setLimits({})
+  const { grants } = await coordinator.answer(report(2, []))
+  assert.deepEqual(grants, [{ id: 1, scopes: [], count: 3 }])
+  coordinator.audit(true)
 })
 
 test('an answer that is late, or from a deposed coordinator, is ignored (LIMIT-5)', async () => {

@@ -125,13 +125,10 @@ export class ShardAccount implements LineOwner {
   dropLines(): void {
     this.#needsFullReport = true
     for (const line of this.#lines.values()) this.#queue.remove(line)
-    for (const { scopes, count } of this.#grants.values()) {
-      for (const scope of scopes) this.#ledger.giveBack(scope, count)
-    }
+    for (const grant of this.#grants.values()) this.#takeBack(grant)
     // The shard may have spent its permits. They keep their slots, but let the buckets fill again.
     for (const [scope, { used }] of this.#uses) this.#setUse(scope, { used, unspent: 0 })
     this.#lines.clear()
-    this.#grants.clear()
     this.#dismissed = []
   }
 
@@ -154,6 +151,13 @@ export class ShardAccount implements LineOwner {
     for (const line of this.#lines.values()) this.#queue.auditLine(line)
   }
 
+  /** Takes back permits that the shard has not fetched. */
+  #takeBack({ id, scopes, count }: PermitGrant): void {
+    this.#grants.delete(id)
+    this.#unspentCount -= count
+    for (const scope of scopes) this.#ledger.giveBack(scope, count)
+  }
+
   #setUse(scope: LimitScope, { used, unspent }: ScopeUse): void {
     const before = this.#uses.get(scope) ?? unused
     if (used === 0) this.#uses.delete(scope)
@@ -164,6 +168,10 @@ export class ShardAccount implements LineOwner {
   #setLine(report: LineReport): void {
     const { id } = report
     const before = this.#lines.get(id)
+    const granted = this.#grants.get(id)
+    // A limit was added or removed after the line had got permits, which are now useless (LIMIT-4).
+    if (granted !== undefined && granted.scopes.join('\n') !== report.scopes.join('\n'))
+      this.#takeBack(granted)
     // The shard does not know yet of the permits that the answer to this report will bring.
     const count = report.count - (this.#grants.get(id)?.count ?? 0)
     if (count <= 0) this.#lines.delete(id)
