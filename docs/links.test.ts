@@ -31,7 +31,7 @@ const toAnchor = (heading: string): string =>
     .replaceAll(' ', '-')
 
 function exists(path: string, anchor: string | undefined): boolean {
-  // The index that remains of a moved page is only for the users of released programs.
+  // The link that remains of a moved page is only for the users of released programs.
   if (hasMoved(path)) return false
   if (anchor === undefined) return existsSync(join(root, path))
   const text = withoutBlocks(pages.find((page) => page.path === path)?.text ?? '')
@@ -79,7 +79,7 @@ test('every source file that the manual names exists', () => {
   )
 })
 
-test('the index links to every page, and the README to the index', () => {
+test("each book's index links to all its pages, and the README to both", () => {
   const unlinked = (from: string, wanted: RegExp): string[] => {
     const linked = pages.filter(({ path }) => path === from).flatMap(findLinks)
     return pages
@@ -87,23 +87,21 @@ test('the index links to every page, and the README to the index', () => {
       .filter((path) => wanted.test(path) && path !== from && !hasMoved(path))
       .filter((path) => !linked.some(({ target }) => target === path))
   }
-  assert.deepEqual(unlinked('docs/README.md', /^docs\//), [])
-  assert.deepEqual(unlinked('README.md', /^docs\/README/), [])
+  assert.deepEqual(unlinked('docs/README.md', /^docs\/(?!internals\/)/), [])
+  assert.deepEqual(unlinked('docs/internals/README.md', /^docs\/internals\//), [])
+  assert.deepEqual(unlinked('README.md', /^docs\/(internals\/)?README/), [])
 })
 
-test('a moved page leads to its new place, and at most a short index remains of it', () => {
+test('a moved page leads to its new place, and at most that link remains of it', () => {
   assert.deepEqual(Object.keys(moved), Object.keys(moved).toSorted())
   for (const [from, to] of Object.entries(moved)) {
     const [path = '', anchor] = to.split('#')
     const target = join('docs', path)
     assert.ok(exists(target, anchor), `${from} moved to ${to}, which does not exist`)
-    const index = pages.find((page) => page.path === `docs/${from}`)
-    if (index === undefined) continue
-    assert.ok(index.text.split('\n').length <= 12, `${from} is more than an index`)
-    assert.ok(
-      findLinks(index).some((link) => link.target === target && link.anchor === anchor),
-      from,
-    )
+    const stub = pages.find((page) => page.path === `docs/${from}`)
+    if (stub === undefined) continue
+    assert.ok(!stub.text.trim().includes('\n'), `${from} has more than one line`)
+    assert.deepEqual(findLinks(stub), [{ target, anchor }], from)
   }
 })
 
@@ -134,7 +132,7 @@ const printedLinks = [
   ...releasedAlerts.map((alert) => `operate/runbooks.md#schedd${alert}`),
 ]
 
-test('every link that a released program prints leads to its heading, or to an index', () => {
+test('every link that a released program prints leads to its heading, or to a link to it', () => {
   const dead = printedLinks.filter((link) => {
     const [path = '', anchor] = `docs/${link}`.split('#')
     return hasMoved(path) ? !existsSync(join(root, path)) : !exists(path, anchor)

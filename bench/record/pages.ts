@@ -8,9 +8,11 @@ import { readRecording } from './recording.ts'
 import { createReader } from './series.ts'
 import { tables } from './tables.ts'
 
-export const pagePaths: readonly string[] = ['README.md', 'docs/reference/performance.md'].map(
-  (path) => join(import.meta.dirname, '..', '..', path),
-)
+export const pagePaths: readonly string[] = [
+  'README.md',
+  'docs/reference/performance.md',
+  'docs/internals/benchmarks.md',
+].map((path) => join(import.meta.dirname, '..', '..', path))
 
 export function fillTables(page: string): string {
   const recording = readRecording()

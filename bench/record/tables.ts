@@ -114,15 +114,6 @@ const jobRates: BuildTable = (read) => {
   return [['jobs per second', ...sides], ...rows]
 }
 
-const jobRatios: BuildTable = (read) => [
-  ['', 'one node ÷ peer', 'three nodes ÷ peer'],
-  ...scenes.map(([scene, label]) => {
-    const rate = (side: string): Series => read('everyday', `${scene}: rate`, side)
-    const compare = (side: string): string => showSpread(divide(rate(side), rate(peer)))
-    return [label, compare('one node'), compare('three nodes')]
-  }),
-]
-
 const steps: BuildTable = (read) => [
   ['steps per second', 'one node', 'DBOS', 'ratio'],
   ...['1 at once', '100 at once'].map((load) => [
@@ -139,7 +130,6 @@ export const tables: Readonly<Record<string, BuildTable>> = {
     [commit, `${cpus} × ${cpu}`, `${Math.round(memoryBytes / 2 ** 30)} GiB`, node],
   ],
   'job rates': jobRates,
-  'job ratios': jobRatios,
   steps,
   steady: tabulate(
     [

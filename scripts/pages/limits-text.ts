@@ -29,11 +29,11 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | payload | {payloadBytesDefaultMax}; \`tasks.payloadBytesMax\` allows up to {payloadBytesMax} | |
 | due time | {horizonMs} ahead | now |
 | priority | 0 to {priorityMax} | |
-| labels | {labelCountMax} | Those that an application adds by itself do not count. |
+| labels | {labelCountMax}, besides those that an application adds by itself | |
 | label | key {labelKeyCharsMax}, value {labelValueCharsMax} | |
 | metadata | {metadataCountMax} entries, {metadataBytesMax} in all | |
 | metadata entry | key {metadataKeyCharsMax}, value {metadataValueCharsMax} | |
-| callbacks | {callbackCountMax} | That of a job's failure handler does not count. |
+| callbacks | {callbackCountMax}, besides a job's failure handler | |
 | row of \`task create --file\` | {cli/task-file/rows#rowCharsMax} | |
 | jitter | {jitterMsMax} | |
 | start deadline | {startDeadlineMsMin} to {startDeadlineMsMax} | |

@@ -36,8 +36,8 @@ export const methodsPage: GeneratedPage = {
 const head = `
 # API methods
 
-Every call of \`sched.v1\`, with its REST path, its required [role](../operate/security.md#roles)
-and, unless the path suffices, an example.
+This page lists every call of \`sched.v1\`, with its REST path, its required
+[role](../operate/security.md#roles) and, unless the path suffices, an example.
 [API conventions](api.md) apply to all of them, and the linked \`.proto\` files
 describe every field. An example is a URL with a query, or a JSON body, which curl sends like this:
 
@@ -50,16 +50,11 @@ curl --fail-with-body -X POST http://127.0.0.1:7402/v1/namespaces/default/queues
 
 A role is needed in the request's namespace, unless it is marked cluster-wide. The namespace \`-\`
 means all, and needs the role cluster-wide.
-All services have the [errors of TaskService](#taskservice).`
+All services have the [errors of TaskService](#taskservice), and a call with an outdated \`etag\`
+fails with ABORTED.`
 
-/**
- * A comment in a .proto file must stand alone. On this page, the heading, the introduction or the
- * API conventions already say what these sentences do.
- */
+/** A comment in a .proto file must stand alone. This page says these things once, at its top. */
 const repeatedSentences = [
-  /^(Creates|Reads|Deletes|Pauses|Resumes) (an?|one) \w+\./,
-  /^(Lists|Counts) \w+( page by page)?\./,
-  /^Changes the fields that the mask names\./,
   /\sFails\swith\sABORTED\sif\sthe\setag\sdoes\snot\smatch\./,
   /\sThe\serrors\sare\sthe\ssame\sas\sin\sTaskService\./,
 ]

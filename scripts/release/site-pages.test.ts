@@ -7,7 +7,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { root } from '../steps.ts'
-import { buildSidebar, convertPage, formatRedirect } from './site-pages.ts'
+import { buildSidebar, convertPage, formatRedirect, markUnsearched } from './site-pages.ts'
 
 const block = (head: string): string => `\`\`\`${head}\n<!-- [a](b.ts) -->\n\`\`\`\n`
 
@@ -33,10 +33,24 @@ test('links, the sidebar and redirects lead to pages of the site', () => {
     convertPage('docs/guides/jobs.md', '[`a`](../../STYLE.md#b) `c[d](e)`'),
     '[`a`](./../internals/style.md#b) `c[d](e)`',
   )
-  assert.deepEqual(buildSidebar('# A\n\n## Use\n\n[Jobs](guides/jobs.md), [b](../b.ts)'), [
+  const index = '# A\n\n## Use\n\n[Jobs](guides/jobs.md), [b](../b.ts)'
+  assert.deepEqual(buildSidebar('docs/README.md', index), [
     { text: 'Use', items: [{ text: 'Jobs', link: '/guides/jobs' }] },
   ])
   assert.match(formatRedirect('guides/a.md', 'concepts.md#b'), /href="\.\.\/concepts\.html#b"/)
+  assert.match(formatRedirect('guides/a.md', '../CHANGELOG.md'), /href="\.\.\/changelog\.html"/)
+})
+
+test("the book for contributors is outside the manual's sidebar and search", () => {
+  const listFolders = (index: string): Set<boolean> => {
+    const groups = buildSidebar(index, readFileSync(join(root, index), 'utf8'))
+    const links = groups.flatMap(({ items }) => items.map(({ link }) => link))
+    return new Set(links.map((link) => link.startsWith('/internals/')))
+  }
+  assert.deepEqual(listFolders('docs/README.md'), new Set([false]))
+  assert.deepEqual(listFolders('docs/internals/README.md'), new Set([true]))
+  assert.match(markUnsearched('internals/style.md', '# A'), /^---\nsearch: false\n/)
+  assert.equal(markUnsearched('guides/jobs.md', '# A'), '# A')
 })
 
 test('the public address leads from the site and from a README to the sources', () => {

@@ -9,6 +9,7 @@ export const renamedPages: Readonly<Record<string, string>> = {
   'web/icon.svg': 'public/icon.svg',
   'README.md': 'overview.md',
   'docs/README.md': 'contents.md',
+  'docs/internals/README.md': 'internals/index.md',
   'CHANGELOG.md': 'changelog.md',
   'ARCHITECTURE.md': 'internals/architecture.md',
   'CONTRIBUTING.md': 'internals/contributing.md',
@@ -84,15 +85,21 @@ export interface SidebarGroup {
   readonly items: readonly { readonly text: string; readonly link: string }[]
 }
 
-/** Makes a group of each section of the manual's index, so that pages are listed in one place. */
-export function buildSidebar(index: string): SidebarGroup[] {
-  const [, ...sections] = convertPage('docs/README.md', index).split('\n## ')
+/** Makes a group of each section of a book's index, so that pages are listed in one place. */
+export function buildSidebar(path: string, index: string): SidebarGroup[] {
+  const folder = dirname(findSitePath(path) ?? '')
+  const [, ...sections] = convertPage(path, index).split('\n## ')
   return sections.map((section) => ({
     text: section.slice(0, section.indexOf('\n')),
-    items: [...section.matchAll(/\[([^\]]+)\]\(\.(\/[^)]+)\.md\)/g)].map(
-      ([, text = '', link = '']) => ({ text, link }),
+    items: [...section.matchAll(/\[([^\]]+)\]\(\.\/([^)]+)\.md\)/g)].map(
+      ([, text = '', link = '']) => ({ text, link: join('/', folder, link) }),
     ),
   }))
+}
+
+/** Keeps the changelog and the book for contributors out of the search, which is for users. */
+export function markUnsearched(place: string, text: string): string {
+  return /^(internals\/|changelog\.md$)/.test(place) ? `---\nsearch: false\n---\n\n${text}` : text
 }
 
 /** Returns a page that sends the browser on. Both paths are those of docs/moved.json. */

@@ -1,4 +1,5 @@
-// Builds the site: the manual with VitePress, and the clients' references with TypeDoc and pdoc.
+// Builds the site: the manual and the book for contributors with VitePress, and the clients'
+// references with TypeDoc and pdoc.
 
 import { globSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,6 +13,7 @@ import {
   findSitePath,
   formatRedirect,
   includePrograms,
+  markUnsearched,
   renamedPages,
 } from './site-pages.ts'
 import { runNodeTool, runPython, toolsFolder } from './tools.ts'
@@ -38,11 +40,16 @@ async function buildManual(base: string): Promise<string> {
   for (const path of globSync(['docs/**', ...Object.keys(renamedPages)], { cwd: root })) {
     const place = findSitePath(path)
     if (place === undefined || place in moved) continue
-    if (path.endsWith('.md'))
-      write(join(staging, place), convertPage(path, includePrograms(read(path), read)))
-    else copy(join(root, path), join(staging, place))
+    if (path.endsWith('.md')) {
+      const page = convertPage(path, includePrograms(read(path), read))
+      write(join(staging, place), markUnsearched(place, page))
+    } else copy(join(root, path), join(staging, place))
   }
-  const sidebar = buildSidebar(read('docs/README.md'))
+  const readSidebar = (index: string): unknown => buildSidebar(index, read(index))
+  const sidebar = {
+    '/': readSidebar('docs/README.md'),
+    '/internals/': readSidebar('docs/internals/README.md'),
+  }
   const settings = { base: join('/', base, '/'), outDir: siteFolder, publicUrl, sidebar, version }
   writeJson(join(staging, 'settings.json'), settings)
   await runNodeTool('vitepress', ['build', toolsFolder])

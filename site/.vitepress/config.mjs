@@ -50,6 +50,7 @@ export default defineConfig({
       { text: 'Recipes', link: '/recipes/daily-job', activeMatch: '/recipes/' },
       { text: 'Contents', link: '/contents' },
       { text: 'API', items: references },
+      { text: 'Changelog', link: '/changelog' },
       ...(publicUrl === undefined ? [] : [{ text: 'Source', link: publicUrl }]),
     ],
     sidebar,

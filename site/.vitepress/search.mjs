@@ -14,10 +14,10 @@ function processTerm(term) {
   return word.replace(/(?<=..)ie[sd]$/, 'y').replace(/(?<=...)(ing|ed|es|e|(?<!s)s)$/, '')
 }
 
-/** Ranks recipes first, then guides, then lists and rare cases, then the pages for contributors. */
+/** Ranks recipes first, then guides, then lists and rare cases, and the table of contents last. */
 function boostDocument(id) {
   if (id.includes('/recipes/')) return 1.3
-  if (/\/internals\/|\/changes\.|\/contents\./.test(id)) return 0.3
+  if (id.includes('/contents.')) return 0.3
   return /\/reference\/(methods|schedctl|limits|\w+-rules)|\/from-|\/migrate\./.test(id) ? 0.5 : 1
 }
 

@@ -30,6 +30,7 @@ export function parseBlocks(page: string, language: string): Block[] {
 
 const imports = {
   context: 'context',
+  sha256: 'crypto/sha256',
   tls: 'crypto/tls',
   x509: 'crypto/x509',
   sql: 'database/sql',

@@ -40,7 +40,9 @@ const questions = {
   'what is a dead letter': /queues#.*dead-letters/,
   'run in docker': /containers/,
   'restore a backup': /operate\/restore/,
-  'java maven': /install#java/,
+  'java maven': /spring-boot#generate-a-client/,
+  'email address as id': /id-from-email/,
+  'redrive or rerun': /#run-work-again/,
 }
 
 /** No server listens here. The browser's requests are answered from the site's folder. */
@@ -65,6 +67,19 @@ test('the site', async (t) => {
     assert.deepEqual(await page.locator('.tabs label').allTextContents(), ['Node', 'Python', 'Go'])
   })
 
+  await t.test("the changelog's former address keeps its heading", async () => {
+    await page.goto(`${site}reference/changes.html#090`, { waitUntil: 'commit' })
+    await page.waitForURL(`${site}changelog.html#090`)
+  })
+
+  await t.test('the book for contributors has a sidebar of its own', async () => {
+    const countLinks = (part: string) => page.locator(`.VPSidebar a[href*="${part}"]`).count()
+    await page.goto(`${site}internals/index.html`)
+    assert.deepEqual([await countLinks('/design/storage'), await countLinks('/guides/')], [1, 0])
+    await page.goto(`${site}contents.html`)
+    assert.deepEqual([await countLinks('/guides/jobs'), await countLinks('/internals/')], [1, 0])
+  })
+
   await t.test('a moved page redirects, and diagrams are drawn', async () => {
     await page.goto(`${site}guides/choosing.html`, { waitUntil: 'commit' })
     await page.waitForURL(`${site}concepts.html#avoid-duplicates`)
@@ -86,9 +101,9 @@ test('the site', async (t) => {
       await results.first().waitFor({ state: 'detached' })
       await page.locator('.search-input').fill(question)
       await results.first().waitFor()
-      const best = (await results.all()).slice(0, 3)
-      const links = await Promise.all(best.map((one) => one.getAttribute('href')))
-      assert.match(links.join('\n').replaceAll('.html', ''), answer)
+      const links = await Promise.all((await results.all()).map((one) => one.getAttribute('href')))
+      assert.match(links.slice(0, 3).join('\n').replaceAll('.html', ''), answer)
+      assert.doesNotMatch(links.join('\n'), /\/internals\/|\/changelog/)
     })
   }
   assert.deepEqual(errors, [])

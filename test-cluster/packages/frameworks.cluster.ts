@@ -71,11 +71,11 @@ const variants = {
   'nest-parsed.ts': changed('nest.ts', 'rawBody: true', ''),
   'orders-async.ts': changed(
     'orders.ts',
-    'forRoot({ endpoints: [process.env.SCHEDD_ENDPOINT!] })',
+    "forRoot({ endpoints: process.env.SCHEDD_ENDPOINTS!.split(',') })",
     `forRootAsync({
       imports: [{
         module: class Settings {},
-        providers: [{ provide: 'endpoint', useValue: process.env.SCHEDD_ENDPOINT }],
+        providers: [{ provide: 'endpoint', useValue: process.env.SCHEDD_ENDPOINTS }],
         exports: ['endpoint'],
       }],
       inject: ['endpoint'],
@@ -108,7 +108,7 @@ async function startNode(t: TestContext, application: Application) {
     const env = {
       PORT: `${port}`,
       WEBHOOK_SECRET: secret,
-      SCHEDD_ENDPOINT: cluster.endpoints[0] ?? '',
+      SCHEDD_ENDPOINTS: cluster.endpoints[0] ?? '',
       NEXT_TELEMETRY_DISABLED: '1',
     }
     const started = await application.start(command, { node: 22, env })

@@ -26,7 +26,7 @@ import { readReleasedDocument } from './released-document.ts'
 
 const operations = ['CreateTask', 'GetTask', 'UpdateTask', 'BulkCancelTasks']
 const readPage = (path: string): string => readFileSync(join(checkout, 'docs', path), 'utf8')
-const guide = readPage('guides/install.md')
+const [, guide = ''] = readPage('guides/spring-boot.md').split('\n## Generate a client\n')
 const readBlock = (language: string): string =>
   guide.split(`\`\`\`${language}\n`)[1]?.split('```')[0] ?? ''
 const classPath = /^java -cp '(.*?)'/m.exec(guide)?.[1] ?? ''
