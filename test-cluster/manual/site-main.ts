@@ -42,7 +42,7 @@ const questions = {
   'restore a backup': /operate\/restore/,
   'java maven': /spring-boot#generate-a-client/,
   'email address as id': /id-from-email/,
-  'redrive or rerun': /#run-work-again/,
+  'redrive or rerun': /#retry-redrive-or-rerun/,
 }
 
 /** No server listens here. The browser's requests are answered from the site's folder. */
