@@ -1,15 +1,15 @@
 // The entry point of `schedctl` and of `schedd`, which is `schedctl serve`. Runs on import, and
 // prepares the process before the commands are loaded.
 
-import { enableCompileCache } from 'node:module'
+import { enableCompileCache, getCompileCacheDir } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-// The compile cache reduces `schedctl --version` from 200 ms to 70 ms. Cached code is executed, so
-// it is stored in the user's own directory, never in the shared temporary one.
+// Cached code is executed, so it is stored in the user's own directory, never in the shared
+// temporary one.
 const { XDG_CACHE_HOME: cacheHome, HOME: home } = process.env
-if (cacheHome) enableCompileCache(join(cacheHome, 'schedctl'))
-else if (home) enableCompileCache(join(home, '.cache', 'schedctl'))
+const userCache = cacheHome || (home && join(home, '.cache'))
+if (userCache) enableCompileCache(join(userCache, 'schedctl'))
 
 // A node replaces its process at the start. Doing that here saves loading the commands twice.
 if (process.argv[2] === 'serve')
@@ -23,12 +23,29 @@ for (const stream of [process.stdout, process.stderr]) {
   })
 }
 
-const { runProgram } = await loadProgram()
-await runProgram()
+// The test runner bundles the sources of its own checkout, so that processes start faster.
+const testBundle = process.env['SCHEDD_TEST_BUNDLE'] ?? ''
+const isTested = testBundle.startsWith(join(import.meta.dirname, '..', 'node_modules', '.cache'))
+const isBuilt = import.meta.filename.endsWith('.js')
 
-/** The test runner bundles the sources of its own checkout, so that processes start faster. */
-async function loadProgram(): Promise<{ runProgram: () => Promise<void> }> {
-  const bundle = process.env['SCHEDD_TEST_BUNDLE'] ?? ''
-  const isOurs = bundle.startsWith(join(import.meta.dirname, '..', 'node_modules', '.cache'))
-  return isOurs ? await import(pathToFileURL(bundle).href) : await import('./program.ts')
+// A node does not use the bundle of the build, or it would keep a second copy of its libraries.
+if (isBuilt && process.argv[2] !== 'serve') await runBuiltBundle()
+else await (await loadProgram()).runProgram()
+
+interface Program {
+  readonly runProgram: () => Promise<string>
+}
+
+async function loadProgram(): Promise<Program> {
+  return isTested ? await import(pathToFileURL(testBundle).href) : await import('./program.ts')
+}
+
+async function runBuiltBundle(): Promise<void> {
+  const { CachedScript } = await import('./process/cached-script.ts')
+  const cacheFolder = getCompileCacheDir()
+  const file = join(import.meta.dirname, 'commands.cjs')
+  const script = new CachedScript(file, cacheFolder && join(cacheFolder, 'commands'))
+  const command = await (script.exports as Program).runProgram()
+  // A command that has failed may have used only a small part of its code.
+  script.remember(process.exitCode ? `${command} (failed)` : command)
 }

@@ -1,126 +1,17 @@
-// Defines the command tree of schedctl and its global options. This file does not load gRPC, the
-// SDK or the engine. Commands load them when they run.
+// Defines the global options of schedctl, and runs the command that the arguments name. Only that
+// command's modules are loaded. They load gRPC, the SDK or the engine when they need them.
 
 import { Command, CommanderError } from 'commander'
 import { guardArguments } from './input/argument-guards.ts'
 import { guardOutput } from './output/terminal.ts'
-import { group, type Registration } from './session/command.ts'
+import type { Registration } from './session/command.ts'
+import { type CommandEntry, commandList } from './command-list.ts'
+import { version } from './commands/version.ts'
 import { exitCodes } from './process/exit-codes.ts'
 import { explainFailure } from './process/failure.ts'
 import { reportFailure } from './session/session.ts'
 import { outputFormats } from './settings/settings.ts'
 import { setCommandTimeZone, timeFormats } from './input/times.ts'
-import { backupCommands } from './commands/backup.ts'
-import { benchCommand } from './commands/bench.ts'
-import { calendarCommands } from './commands/calendar.ts'
-import { certificateCommands } from './commands/certificate.ts'
-import { channelCommands } from './commands/channel.ts'
-import { clusterCommands } from './commands/cluster.ts'
-import { registerCompletion } from './completion/completion-command.ts'
-import { resourceFileCommands } from './commands/config-resources.ts'
-import { connectionCommands } from './commands/connection.ts'
-import { configCommands, contextCommands } from './commands/context.ts'
-import { credentialCommands } from './commands/credential.ts'
-import { deadLetterCommands } from './commands/dead-letter.ts'
-import { registerDev } from './commands/dev.ts'
-import { eventCommands } from './commands/events.ts'
-import { forecastCommand } from './commands/forecast.ts'
-import { groupCommands } from './commands/group.ts'
-import { historyCommand } from './commands/history.ts'
-import { importCommands } from './commands/import.ts'
-import { jobCommands } from './commands/job.ts'
-import { keyCommands, subjectCommands, whoamiCommand } from './commands/key.ts'
-import { namespaceCommands } from './commands/namespace.ts'
-import { nodeCommands } from './commands/node.ts'
-import { operationCommands } from './commands/operation.ts'
-import { outboxCommands } from './commands/outbox.ts'
-import { problemCommands } from './commands/problems.ts'
-import { protoCommands } from './commands/proto.ts'
-import { queueKeyCommands } from './commands/queue-keys.ts'
-import { queueCommands } from './commands/queue.ts'
-import { ruleCommands } from './commands/rule.ts'
-import { scheduleControlCommands } from './commands/schedule-control.ts'
-import { nextCommand, scheduleReadCommands } from './commands/schedule-reads.ts'
-import { scheduleCommands } from './commands/schedule.ts'
-import { secretCommands } from './commands/secret.ts'
-import { registerServe } from './commands/serve.ts'
-import { setupCommands } from './commands/setup.ts'
-import { shardCommands } from './commands/shard.ts'
-import { targetCommands } from './commands/target.ts'
-import { taskBulkCommands } from './commands/task-bulk.ts'
-import { taskSignalCommand } from './commands/task-signal.ts'
-import { taskLogsCommand } from './commands/task-logs.ts'
-import { taskReadCommands } from './commands/task-reads.ts'
-import { taskCommands } from './commands/task.ts'
-import { version, versionCommand } from './commands/version.ts'
-import { workerCommands } from './commands/worker.ts'
-
-/** All commands, in the order in which --help lists them. */
-const commands: readonly Registration[] = [
-  group({ usage: 'task', summary: 'create, inspect, change and cancel tasks' }, [
-    ...taskCommands,
-    ...taskBulkCommands,
-    taskSignalCommand,
-    ...taskReadCommands,
-    taskLogsCommand,
-  ]),
-  group({ usage: 'job', summary: 'see and run the jobs of applications' }, jobCommands),
-  group({ usage: 'group', summary: 'run a task when its children have finished' }, groupCommands),
-  group({ usage: 'schedule', summary: 'manage recurring tasks' }, [
-    ...scheduleCommands,
-    ...scheduleControlCommands,
-    ...scheduleReadCommands,
-  ]),
-  nextCommand,
-  forecastCommand,
-  ...problemCommands,
-  historyCommand,
-  group({ usage: 'queue', summary: 'manage queues and their limits' }, [
-    ...queueCommands,
-    ...queueKeyCommands,
-  ]),
-  group({ usage: 'dlq', summary: 'manage dead letters (FAILED tasks)' }, deadLetterCommands),
-  group({ usage: 'calendar', summary: 'manage sets of days for schedules' }, calendarCommands),
-  group(
-    { usage: 'certificate', summary: 'issue TLS certificates from your own CA (needs openssl)' },
-    certificateCommands,
-  ),
-  group(
-    { usage: 'connection', alias: 'conn', summary: 'manage connections to message brokers' },
-    connectionCommands,
-  ),
-  group({ usage: 'target', summary: 'disable webhook URLs and rate-limit hosts' }, targetCommands),
-  group({ usage: 'rule', summary: 'manage notification rules and see their alerts' }, ruleCommands),
-  group({ usage: 'channel', summary: 'manage where notifications are sent' }, channelCommands),
-  group({ usage: 'ns', summary: 'manage namespaces (tenants) and quotas' }, namespaceCommands),
-  group({ usage: 'key', summary: 'manage API keys and their roles' }, keyCommands),
-  group({ usage: 'subject', summary: 'manage the roles of client certificates' }, subjectCommands),
-  whoamiCommand,
-  group({ usage: 'secret', summary: 'manage webhook signing secrets' }, secretCommands),
-  group(
-    { usage: 'credential', summary: 'manage credentials for webhooks and brokers' },
-    credentialCommands,
-  ),
-  group({ usage: 'op', summary: 'track long-running operations' }, operationCommands),
-  ...resourceFileCommands,
-  importCommands,
-  outboxCommands,
-  ...eventCommands,
-  group({ usage: 'cluster', summary: 'inspect and operate the cluster' }, clusterCommands),
-  group({ usage: 'node', summary: 'manage the nodes of the cluster' }, nodeCommands),
-  group({ usage: 'worker', summary: 'list workers, or run a shell worker' }, workerCommands),
-  group({ usage: 'shard', summary: 'manage shards; shard 0 is the metadata group' }, shardCommands),
-  group({ usage: 'backup', summary: 'back up and restore the whole cluster' }, backupCommands),
-  benchCommand,
-  group({ usage: 'context', summary: 'manage named connection settings' }, contextCommands),
-  group({ usage: 'config', summary: 'inspect the settings of schedctl' }, configCommands),
-  protoCommands,
-  registerCompletion,
-  versionCommand,
-  ...setupCommands,
-  registerServe,
-  registerDev,
-]
 
 const globalOptionsHelp = `
 Global options:
@@ -129,7 +20,7 @@ Global options:
   -o, --output <format>         ${outputFormats.join('|')}
   "schedctl --help" lists all of them.`
 
-export function createProgram(): Command {
+export function buildProgram(commands: readonly Registration[]): Command {
   const program = new Command('schedctl')
     .description('schedd: a clustered task scheduler')
     .version(version, '--version', 'print the version')
@@ -186,17 +77,53 @@ function suggestSubcommands(program: Command, error: string): string {
   return found.length === 0 ? '' : `(try ${found.slice(0, 5).join(', ')})\n`
 }
 
-/** Parses and runs; the exit code is in process.exitCode. */
-export async function runProgram(): Promise<void> {
-  guardOutput(process)
-  try {
-    await createProgram().parseAsync()
-  } catch (error) {
-    if (error instanceof CommanderError) {
-      // Help and --version arrive as errors with exit code 0. Commander has printed the message.
-      process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
-      return
-    }
-    reportFailure(explainFailure(error, []))
+export async function loadCommands(entries: readonly CommandEntry[]): Promise<Registration[]> {
+  return (await Promise.all(entries.map(({ load }) => load()))).flat()
+}
+
+/** Builds as much of the command tree as is needed to run or to refuse these arguments. */
+export async function loadProgramFor(words: readonly string[]): Promise<Command> {
+  const [first, ...rest] = skipGlobalOptions(words)
+  if (first === '--version') return buildProgram([])
+  const named = commandList.find(({ names }) => names.includes(first ?? ''))
+  if (named !== undefined) return buildProgram(await loadCommands([named]))
+  // Completion, `help task` and the suggestions for an unknown command need the whole tree.
+  const isOverview = rest.length === 0 && [undefined, '--help', '-h', 'help'].includes(first)
+  const entries = commandList.map((entry) => {
+    const { heading } = entry
+    return isOverview && heading ? { ...entry, load: async () => heading } : entry
+  })
+  return buildProgram(await loadCommands(entries))
+}
+
+/** Drops the global options that stand before the command, together with their values. */
+function skipGlobalOptions(words: readonly string[]): readonly string[] {
+  const { options } = buildProgram([])
+  for (let at = 0; ; ) {
+    const [flag = '', value] = words[at]?.split('=') ?? []
+    const option = options.find(({ short, long }) => flag === short || flag === long)
+    if (option === undefined || flag === '--version') return words.slice(at)
+    at += option.required && value === undefined ? 2 : 1
   }
+}
+
+/**
+ * Parses and runs, and leaves the exit code in process.exitCode. Returns the name of the command
+ * that has run, such as `task get`, or '' if none has.
+ */
+export async function runProgram(): Promise<string> {
+  guardOutput(process)
+  let name = ''
+  try {
+    const program = await loadProgramFor(process.argv.slice(2))
+    program.hook('preAction', (_, command) => {
+      name = `${command.parent?.name()} ${command.name()}`
+    })
+    await program.parseAsync()
+  } catch (error) {
+    // Help and --version arrive as errors with exit code 0. Commander has printed the message.
+    if (!(error instanceof CommanderError)) reportFailure(explainFailure(error, []))
+    else process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
+  }
+  return name
 }

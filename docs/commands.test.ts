@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
-import { createProgram } from '../cli/program.ts'
+import { createProgram } from '../cli/whole-program.ts'
 import { manualPages, root } from '../test-cluster/manual/page.ts'
 
 const program = createProgram()

@@ -11,7 +11,8 @@ import { internalCodec } from './index.ts'
 import { createLoaderCodec, loaderOptions } from './loader-codecs.ts'
 import { readSchemaText } from './schema-text.ts'
 import { hotMethods, loadSchedV1, serviceDefinition } from './sched-v1.ts'
-import { apiCodecByFullName, schemaRoot } from './schema.ts'
+import { apiCodecByFullName } from './schema.ts'
+import { schemaRoot } from './schema-types.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
 
 const plain = fromJSON(JSON.parse(readSchemaText()), loaderOptions)

@@ -19,8 +19,8 @@ export {
   internalCodec,
   messageType,
   type MessageName,
-  schemaRoot as internalRoot,
   wholeMessage,
 } from './schema.ts'
+export { schemaRoot as internalRoot } from './schema-types.ts'
 export { idOnShard, shardOf } from './shard-of.ts'
 export * from './status-details.ts'

@@ -10,7 +10,7 @@ import { camelCase, maskPath, snakeCase } from './field-path.ts'
 import { parseDuration, parseTimestamp } from './json-span.ts'
 import { readBytes } from './read/bytes.ts'
 import { readChoice, type Reading, quoteInput } from './read/index.ts'
-import { schemaRoot } from './schema.ts'
+import { findType } from './schema-types.ts'
 
 export type JsonValue =
   | null
@@ -255,7 +255,7 @@ const wellKnown: Readonly<Record<string, (value: JsonValue, position: Position) 
   // `Any` holds only error details, which nobody writes by hand, so strict parsing is enough.
   '.google.protobuf.Any': (value, position) => {
     try {
-      return protojson.fromJson(schemaRoot().lookupType('google.protobuf.Any'), value)
+      return protojson.fromJson(findType('google.protobuf.Any'), value)
     } catch (error) {
       return addProblem(position, (error as Error).message)
     }

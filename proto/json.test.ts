@@ -8,7 +8,8 @@ import protobuf from 'protobufjs'
 import protojson from 'protobufjs/ext/protojson.js'
 import * as fc from '#fast-check'
 import { fromJson, JsonProblems, type JsonValue, type MessageName, toJson } from './index.ts'
-import { apiCodec, schemaRoot } from './schema.ts'
+import { apiCodec } from './schema.ts'
+import { schemaRoot } from './schema-types.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
 
 const golden = {

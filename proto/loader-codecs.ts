@@ -5,17 +5,10 @@
 import { fromJSON, type MessageTypeDefinition, type Options } from '@grpc/proto-loader'
 import protobuf from 'protobufjs'
 import type { Codec } from './fast-codec.ts'
-import { readSchemaText } from './schema-text.ts'
+import { readSchemaJson, type SchemaNode } from './schema-types.ts'
 
 /** generate.ts makes the types for the same options. */
 export const loaderOptions: Options = { longs: String, enums: String, defaults: true, oneofs: true }
-
-/** A package, message or enum in the JSON form of the schema. */
-interface SchemaNode {
-  nested?: Record<string, SchemaNode>
-}
-
-let wholeSchema: SchemaNode | undefined
 
 export function createLoaderCodec(type: protobuf.Type): Codec {
   const loaded = fromJSON(extractSchema(type), loaderOptions)
@@ -25,11 +18,10 @@ export function createLoaderCodec(type: protobuf.Type): Codec {
 
 /** Returns a schema with only this message and the types that it needs. */
 function extractSchema(message: protobuf.Type): SchemaNode {
-  wholeSchema ??= JSON.parse(readSchemaText()) as SchemaNode
   const part: SchemaNode = {}
   for (const type of findNeededTypes(message)) {
     if (type.parent instanceof protobuf.Type) continue
-    let from: SchemaNode | undefined = wholeSchema
+    let from: SchemaNode | undefined = readSchemaJson()
     let to = part
     for (const name of type.fullName.split('.').slice(1)) {
       from = from?.nested?.[name]

@@ -8,7 +8,8 @@ import { type JsonValue, JsonProblems } from './json-input.ts'
 import { fromJson } from './json.ts'
 import { apiLimits } from './limits.ts'
 import { checkJsonBounds, checkWireBounds } from './request-bounds.ts'
-import { apiCodec, type MessageName, schemaRoot } from './schema.ts'
+import { apiCodec, type MessageName } from './schema.ts'
+import { schemaRoot } from './schema-types.ts'
 
 const many = <T>(count: number, entry: T): T[] => Array.from({ length: count }, () => entry)
 const mapOf = (count: number): Record<string, string> =>

@@ -2,13 +2,14 @@
 // definitions are loaded.
 
 import type { MethodDefinition } from '@grpc/grpc-js'
-import protobuf from 'protobufjs'
+import type protobuf from 'protobufjs'
 import type { Codec } from './fast-codec.ts'
 import type { ServiceDefinitions } from './gen/types.ts'
 import { createLoaderCodec } from './loader-codecs.ts'
-import { apiCodecByFullName, schemaRoot } from './schema.ts'
+import { findType, readSchemaJson } from './schema-types.ts'
+import { apiCodecByFullName } from './schema.ts'
 
-/** These use the fast codecs. The other methods are called rarely, and use proto-loader's. */
+/** These are called often, or by every client. The others use proto-loader's slower codecs. */
 export const hotMethods: ReadonlySet<string> = new Set([
   '/sched.v1.TaskService/CreateTask',
   '/sched.v1.TaskService/BatchCreateTasks',
@@ -28,6 +29,7 @@ export const hotMethods: ReadonlySet<string> = new Set([
   '/sched.v1.WorkerService/LeaseTasks',
   '/sched.v1.WorkerService/CompleteTask',
   '/sched.v1.EventService/WatchEvents',
+  '/sched.v1.ClusterService/GetShardMap',
 ])
 
 export interface ApiMethod extends MethodDefinition<object, object> {
@@ -41,24 +43,25 @@ let loaded: Services | undefined
 /** Returns the methods of each service, by the service's full name. */
 export function loadSchedV1(): Services {
   if (loaded !== undefined) return loaded
-  const { nestedArray } = schemaRoot().lookup('sched.v1') as protobuf.Namespace
-  const services = nestedArray.filter((member) => member instanceof protobuf.Service)
-  loaded = Object.fromEntries(
-    services.map(({ name, methodsArray }) => [
-      `sched.v1.${name}`,
-      Object.fromEntries(methodsArray.map((method) => [method.name, defineMethod(name, method)])),
-    ]),
-  )
+  const members = readSchemaJson().nested?.['sched']?.nested?.['v1']?.nested ?? {}
+  const services = Object.entries(members).flatMap(([service, { methods }]) => {
+    if (methods === undefined) return []
+    const defined = Object.entries(methods).map(
+      ([name, method]) => [name, defineMethod(service, name, method)] as const,
+    )
+    return [[`sched.v1.${service}`, Object.fromEntries(defined)] as const]
+  })
+  loaded = Object.fromEntries(services)
   return loaded
 }
 
-function defineMethod(service: string, method: protobuf.Method): ApiMethod {
-  const path = `/sched.v1.${service}/${method.name}`
+function defineMethod(service: string, name: string, method: protobuf.IMethod): ApiMethod {
+  const path = `/sched.v1.${service}/${name}`
   // buf's lint rules keep all requests and responses in sched.v1.
   const makeCodec = (message: string): Codec =>
     hotMethods.has(path)
       ? apiCodecByFullName(`sched.v1.${message}`)
-      : createLoaderCodec(schemaRoot().lookupType(`sched.v1.${message}`))
+      : createLoaderCodec(findType(`sched.v1.${message}`))
   let request: Codec | undefined
   let response: Codec | undefined
   const requestCodec = (): Codec => (request ??= makeCodec(method.requestType))
@@ -66,7 +69,7 @@ function defineMethod(service: string, method: protobuf.Method): ApiMethod {
   const options = (method.parsedOptions ?? []) as readonly MethodOptions[]
   return {
     path,
-    originalName: method.name.replace(/^./, (first) => first.toLowerCase()),
+    originalName: name.replace(/^./, (first) => first.toLowerCase()),
     requestStream: method.requestStream === true,
     responseStream: method.responseStream === true,
     requestSerialize: (message) => requestCodec().encode(message),

@@ -11,7 +11,7 @@ import { describe, test } from 'node:test'
 import protobuf from 'protobufjs'
 import * as fc from '#fast-check'
 import { apiCodec, type HttpBinding, loadSchedV1, type MethodOptions } from './index.ts'
-import { schemaRoot } from './schema.ts'
+import { schemaRoot } from './schema-types.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
 
 interface Method {

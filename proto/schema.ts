@@ -1,34 +1,23 @@
-// The reflected schema, loaded from gen/schema.json on first use, and the codecs compiled from it.
+// The reflected messages of the schema, and the codecs that are compiled from them on first use.
 // proto-loader has its own copy of protobufjs: its Types must not be mixed with these.
 //   PROTO-1. TaskSpec has the numbers and types of the caller's fields of Task: its stored bytes,
 //       followed by the server's fields, are the whole Task.
 
-import protobuf from 'protobufjs'
+import type protobuf from 'protobufjs'
 import type { CodecMode } from './codec-source.ts'
 import { type Codec, compileCodec } from './fast-codec.ts'
 import type { MessageInputs, MessageOutputs } from './gen/types.ts'
-import { readSchemaText } from './schema-text.ts'
+import { findType } from './schema-types.ts'
 
 const publicPackage = 'sched.v1'
 const internalPackage = 'sched.internal.v1'
-
-let loaded: protobuf.Root | undefined
-
-/** The whole schema: sched.v1, sched.internal.v1, google.rpc. Takes about 20 ms, once. */
-export function schemaRoot(): protobuf.Root {
-  if (loaded === undefined) {
-    loaded = protobuf.Root.fromJSON(JSON.parse(readSchemaText()) as protobuf.INamespace)
-    loaded.resolveAll()
-  }
-  return loaded
-}
 
 const messageTypes = new Map<MessageName, protobuf.Type>()
 
 export function messageType(name: MessageName): protobuf.Type {
   const known = messageTypes.get(name)
   if (known !== undefined) return known
-  const type = schemaRoot().lookupType(`${publicPackage}.${name}`)
+  const type = findType(`${publicPackage}.${name}`)
   messageTypes.set(name, type)
   return type
 }
@@ -42,7 +31,7 @@ function createCodecCache(prefix: string, mode: CodecMode): (name: string) => Co
   return (name) => {
     const known = codecs.get(name)
     if (known !== undefined) return known
-    const codec = compileCodec(schemaRoot().lookupType(prefix + name), mode)
+    const codec = compileCodec(findType(prefix + name), mode)
     codecs.set(name, codec)
     return codec
   }

@@ -24,6 +24,7 @@ export function smokeSteps(dist: string): Step[] {
     { name: 'the API describes itself', again, run: () => apiIsDescribed(dist) },
     { name: 'a test cluster runs', again, run: () => testClusterRuns(dist) },
     { name: 'schedctl starts', again, run: () => toolStarts(dist) },
+    { name: 'commands run from their bundle', again, run: () => commandsAreBundled(dist) },
     { name: 'completion scripts exist', again, run: () => completionWorks(dist) },
   ]
 }
@@ -138,6 +139,23 @@ async function toolStarts(dist: string): Promise<StepResult> {
   if (ran.code === 0 && ran.output.trim() !== '') return { ok: true, note: ran.output.trim() }
   const said = ran.output.trim() === '' ? 'nothing' : ran.output
   return { ok: false, output: `schedctl --version: exit code ${ran.code}, said: ${said}` }
+}
+
+/** Counts the files that a call loads. Nothing listens on port 1, so it fails after loading. */
+async function commandsAreBundled(dist: string): Promise<StepResult> {
+  const hook = `
+    const files = new Set()
+    process.getBuiltinModule('node:module').registerHooks({
+      load: (url, context, next) => (url.startsWith('file:') && files.add(url), next(url, context)),
+    })
+    process.on('exit', () => console.log('loaded', files.size, 'files:', ...files))`
+  const { output } = await runCommand(process.execPath, [
+    ...['--import', `data:text/javascript,${encodeURIComponent(hook)}`],
+    ...[join(dist, 'bin', 'schedctl.js'), '-e', '127.0.0.1:1', '--timeout', '100ms'],
+    ...['task', 'get', 'a'],
+  ])
+  const isOk = output.includes('127.0.0.1:1') && output.includes('loaded 3 files')
+  return isOk ? { ok: true } : { ok: false, output }
 }
 
 async function completionWorks(dist: string): Promise<StepResult> {

@@ -13,6 +13,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { bundleDependencies } from './build-bundled.ts'
+import { bundleCommands } from './build-commands.ts'
 import { resolveSubpathImports } from './build-imports.ts'
 import {
   clientLibrary,
@@ -52,6 +53,7 @@ export function buildSteps(): Step[] {
     step('the dependencies of the client', () => bundleDependencies(clientLibrary)),
     step('bundle the node of test clusters', writeTestNode),
     step('resolve subpath imports', resolveSubpathImports),
+    step('bundle the commands', bundleCommands),
     ...smokeSteps(dist),
   ]
 }
@@ -93,6 +95,8 @@ function emptyDistExceptSite(): string {
 /** Entry points: programs, threads, and modules that users import. */
 const entries = [
   'cli/main.js',
+  // The manual pages of the packages are written from this.
+  'cli/whole-program.js',
   'engine/cluster/backup/age-thread-main.js',
   'engine/delivery/brokers/driver-thread-main.js',
   'engine/delivery/webhook/webhook-thread-main.js',

@@ -21,7 +21,7 @@ export async function writeManuals({ home, architecture }: Target): Promise<stri
     const tool = join(dist, 'bin', 'schedctl.js')
     write(join(share, place), await runTool(process.execPath, [tool, 'completion', shell]))
   }
-  const { createProgram } = (await import(join(dist, 'cli', 'program.js'))) as {
+  const { createProgram } = (await import(join(dist, 'cli', 'whole-program.js'))) as {
     readonly createProgram: () => Command
   }
   const program = createProgram()

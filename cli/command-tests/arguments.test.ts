@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import type { Command } from 'commander'
 import { compileCache } from '../testing/compile-cache.ts'
-import { createProgram } from '../program.ts'
+import { createProgram } from '../whole-program.ts'
 import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
 const { home, node, run } = setUpSchedctl()
@@ -75,7 +75,7 @@ function runsOf(command: Command, path: readonly string[], runs: Run[] = []): Ru
 
 /** Runs all commands in one thread, because a process for each would take a minute. */
 async function runAll(runs: readonly Run[]): Promise<string> {
-  const program = JSON.stringify(import.meta.resolve('../program.ts'))
+  const program = JSON.stringify(import.meta.resolve('../whole-program.ts'))
   const code = `
     import { workerData } from 'node:worker_threads'
     const { createProgram } = await import(${program})

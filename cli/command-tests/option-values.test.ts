@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Command, CommanderError, type Option } from 'commander'
 import { isRepeatable } from '../input/argument-guards.ts'
-import { createProgram } from '../program.ts'
+import { createProgram } from '../whole-program.ts'
 import { UsageError } from '../process/failure.ts'
 
 interface Place {

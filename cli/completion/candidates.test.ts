@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
 import { FakeNode } from '#sdk/fake-node'
-import { createProgram } from '../program.ts'
+import { createProgram } from '../whole-program.ts'
 import { omitDefaults, task } from '../testing/schedctl-process.ts'
 import { type Candidates, findCandidates } from './candidates.ts'
 

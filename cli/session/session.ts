@@ -206,7 +206,7 @@ export function reportFailure({ what, why, remedy, exitCode }: Failure): void {
 }
 
 export async function openClient(settings: Settings): Promise<SchedulerClient> {
-  const { SchedulerClient: Client } = await import('#sdk')
+  const { SchedulerClient: Client } = await import('#sdk/client')
   const { namespace, timeoutMs: deadlineMs } = settings
   const onWarning = createWarningPrinter()
   const options = { namespace, deadlineMs, onWarning, ...readClientSecurity(settings) }

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createProgram } from '../../cli/program.ts'
+import { createProgram } from '../../cli/whole-program.ts'
 import { buildCommandExample, formatCommandPath } from './command-examples.ts'
 import { listLeafCommands } from './list-commands.ts'
 

@@ -1,7 +1,7 @@
 // Generates docs/reference/schedctl.md from a hand-written introduction and the command tree.
 
 import type { Command } from 'commander'
-import { createProgram } from '../../cli/program.ts'
+import { createProgram } from '../../cli/whole-program.ts'
 import { buildCommandExample, formatCommandPath } from './command-examples.ts'
 import { code, type GeneratedPage, table, writePage } from './generated-page.ts'
 import { schedctlText } from './schedctl-text.ts'

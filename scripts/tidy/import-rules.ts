@@ -71,6 +71,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
     mayImport: [
       'base/',
       'sdk/index.ts',
+      'sdk/client.ts',
       'proto/index.ts',
       'proto/field-list.ts',
       'proto/findings.ts',

@@ -3,8 +3,6 @@
 // only gRPC, so it asks an admin port for the gRPC addresses that the nodes advertise.
 
 import dns from 'node:dns'
-import { get as getHttp } from 'node:http'
-import { get as getHttps } from 'node:https'
 import type { LookupFunction } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type ChannelOptions, experimental, Metadata, status } from '@grpc/grpc-js'
@@ -145,13 +143,14 @@ async function fetchAddresses(
   security: ClientSecurity,
   silent: Set<string>,
 ): Promise<Address[]> {
+  // Importing node:http also loads Node's whole fetch library, which most programs never need.
+  const { get } = await (endpoint.startsWith('https:') ? import('node:https') : import('node:http'))
   const { shardMap, error } = await new Promise<ShardMapAnswer>((resolve, reject) => {
     const headers = security.metadata().getMap() as Record<string, string>
     const signal = AbortSignal.timeout(lookUpMsMax)
     const secureContext = security.refreshTlsContext()
     const connecting = { autoSelectFamily: true, lookup: createLookup(silent), secureContext }
     const options = { ...connecting, headers, signal, agent: false }
-    const get = endpoint.startsWith('https:') ? getHttps : getHttp
     const request = get(`${endpoint}/v1/cluster/shardMap`, options, (response) => {
       const notJson = (): void => reject(new Error(`HTTP status ${response.statusCode}`))
       json(response).then((body) => resolve(body ?? {}), notJson)

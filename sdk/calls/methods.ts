@@ -31,29 +31,26 @@ export interface Method {
   readonly hasRequestId: boolean
 }
 
-let methods: Map<string, Method> | undefined
+const methods = new Map<string, Method>()
 
 export function methodOf(name: Named): Method {
-  methods ??= loadMethods()
-  const method = methods.get(name)
-  if (method === undefined) throw new RangeError(`no method of sched.v1 is named ${name}`)
+  const known = methods.get(name)
+  if (known !== undefined) return known
+  const method = loadMethod(name)
+  methods.set(name, method)
   return method
 }
 
-function loadMethods(): Map<string, Method> {
-  const found = new Map<string, Method>()
-  for (const service of Object.values(loadSchedV1())) {
-    for (const [name, definition] of Object.entries(service)) {
-      const { fields } = messageType(`${name}Request` as keyof MessageInputs)
-      found.set(name, {
-        name,
-        path: definition.path,
-        serialize: definition.requestSerialize,
-        deserialize: definition.responseDeserialize,
-        isWrite: definition.options.idempotency_level !== 'NO_SIDE_EFFECTS',
-        hasRequestId: 'requestId' in fields,
-      })
-    }
+function loadMethod(name: string): Method {
+  const definition = Object.values(loadSchedV1()).find((all) => Object.hasOwn(all, name))?.[name]
+  if (definition === undefined) throw new RangeError(`no method of sched.v1 is named ${name}`)
+  const { fields } = messageType(`${name}Request` as keyof MessageInputs)
+  return {
+    name,
+    path: definition.path,
+    serialize: definition.requestSerialize,
+    deserialize: definition.responseDeserialize,
+    isWrite: definition.options.idempotency_level !== 'NO_SIDE_EFFECTS',
+    hasRequestId: 'requestId' in fields,
   }
-  return found
 }

@@ -7,7 +7,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import type { Page } from 'playwright-core'
-import { createProgram } from '../../cli/program.ts'
+import { createProgram } from '../../cli/whole-program.ts'
 
 /** Creates schedctl's real parser, with every action replaced by a no-op. */
 function createNoOpParser(): Command {
