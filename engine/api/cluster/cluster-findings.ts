@@ -25,7 +25,7 @@ import type { ApiNode } from './api-node.ts'
 import { listBackupFindings } from './backup-health.ts'
 import { type ClusterView, type NodeView, viewCluster } from './cluster-view.ts'
 import { listLimitFindings } from './limit-findings.ts'
-import { placementWarnings } from './machine-rule.ts'
+import { listPlacementFindings } from './machine-rule.ts'
 import { listMemoryFindings } from './memory-findings.ts'
 import { findShardsAhead } from './rewind-service.ts'
 
@@ -55,7 +55,7 @@ export function listFindings(node: ApiNode, view: ClusterView): Finding[] {
     ...nodes.flatMap((one) => (one.alive ? readReport(one, reports.get(one.nodeId)) : [])),
     ...nodes.flatMap((one) => findUnheardStart(one, reports)),
     ...findShardsAhead(view, node.quorumBoundedClock.wallMs()),
-    ...toFindings('PLACEMENT', placementWarnings(topology)),
+    ...listPlacementFindings(topology, node.config.backup.every !== undefined),
     ...toFindings('ACCESS', accessWarnings(access)),
     ...listBackupFindings(reports, readBackupSchedule(table), node.quorumBoundedClock.wallMs()),
   ]

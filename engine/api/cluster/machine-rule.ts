@@ -11,6 +11,7 @@ import {
   safeMachinesMin,
   type Topology,
 } from '#engine/cluster/metadata/topology'
+import { createFinding, type Finding } from '#proto/findings'
 import { replicaUnfitError } from './api-node.ts'
 
 /**
@@ -29,8 +30,29 @@ export function assertMayHold(
   )
 }
 
-export function placementWarnings(state: Topology): string[] {
-  const machines = machineCount(state.nodes.filter(({ id }) => isInMetadataGroup(state, id)))
+/**
+ * `isBackedUp` says whether backups are scheduled. If they fail, that is a problem of its own, so
+ * it does not count here.
+ */
+export function listPlacementFindings(state: Topology, isBackedUp: boolean): Finding[] {
+  const findings = listPlacementWarnings(state).map((text, at) =>
+    createFinding('PLACEMENT', text, { subject: String(at + 1) }),
+  )
+  if (!isBackedUp || countMachines(state) > 1 || state.replicationFactor === 1) return findings
+  // One server with backups is a supported size. A second machine shows that the operator wants
+  // redundancy, which two cannot give.
+  const text =
+    'this single server has no redundancy: if it fails, no task runs until it is repaired or ' +
+    'restored from its backups (docs/operate/one-server.md)'
+  const note = createFinding('PLACEMENT', text, { subject: '1', severity: 'INFO', warnings: [] })
+  return findings.with(0, note)
+}
+
+const countMachines = (state: Topology): number =>
+  machineCount(state.nodes.filter(({ id }) => isInMetadataGroup(state, id)))
+
+function listPlacementWarnings(state: Topology): string[] {
+  const machines = countMachines(state)
   const warnings: string[] = []
   if (state.replicationFactor > 1 && machines < safeMachinesMin) {
     warnings.push(
