@@ -10,6 +10,7 @@ import { type PublicServer, serviceNames, startPublicServer } from '#engine/api/
 import { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
 import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { NodeConfig } from '#engine/kernel/config'
+import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import { version } from '#engine/kernel/version'
 import { AdminPort } from '#engine/node/admin/admin-port'
 import { createAdminRoutes } from '#engine/node/admin/admin-server'
@@ -108,7 +109,8 @@ async function serve(
 
 function logStart({ cluster }: NodeConfig, { logger }: NodeLog): void {
   const heapBytesMax = getHeapStatistics().heap_size_limit
-  const fields = { event: 'starting', version, cluster: cluster.name, heapBytesMax }
+  const { memoryBytes } = readMemoryPlan()
+  const fields = { event: 'starting', version, cluster: cluster.name, memoryBytes, heapBytesMax }
   logger.info(fields, `schedd ${version} starts as a node of ${cluster.name}`)
 }
 

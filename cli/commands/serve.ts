@@ -5,8 +5,8 @@
 import { flushCompileCache } from 'node:module'
 import type { Command } from 'commander'
 import { errorMessage } from '../process/failure.ts'
-import { restartWithHeapFor } from '../process/heap-share.ts'
 import { restartWithTunedMalloc } from '../process/malloc-tuning.ts'
+import { restartWithPlannedMemory } from '../process/memory-options.ts'
 import { createStopListener } from '../process/stop-requests.ts'
 
 interface ServeOptions {
@@ -94,9 +94,7 @@ async function serve(path: string): Promise<number> {
       running?.reload(read)
     })
     let config = read()
-    const { countOnMachine = 1 } = config.node
-    setupTools.shareMemory(countOnMachine)
-    if (countOnMachine > 1) restartWithHeapFor(setupTools.readMemoryBytes())
+    restartWithPlannedMemory(setupTools.planMemory(config.node))
     let code = restartExit
     while (code === restartExit) {
       running = await startNode(config, {

@@ -20,7 +20,10 @@ export const setupCommands = [
     program: 'schedd',
     summary: 'create a cluster on this machine, with TLS, access control and a secrets key',
     options: initOptions,
-    examples: ['init --zone a --address 10.0.0.1 --backup /mnt/backups/schedd'],
+    examples: [
+      'init --zone a --address 10.0.0.1 --backup /mnt/backups/schedd',
+      'init --memory 512MiB --backup s3://backups/schedd',
+    ],
     notes: rerunNote,
     async run({ out }, options) {
       const { init } = await import('../setup/init.ts')

@@ -7,6 +7,8 @@
 import { availableParallelism } from 'node:os'
 
 const variable = 'GLIBC_TUNABLES'
+const hugePages = 'glibc.malloc.hugetlb=1:'
+const fixedThreshold = 'glibc.malloc.mmap_threshold=131072:'
 const coresPerArena = 2
 /** libuv too reads the size of its pool only once. Half of it may wait for the disk (READ-1). */
 const poolThreads = 16
@@ -29,6 +31,17 @@ export function buildTuningVariables(): Record<string, string> {
   const arenaCount = Math.ceil(availableParallelism() / coresPerArena)
   return {
     UV_THREADPOOL_SIZE: String(poolThreads),
-    [variable]: `glibc.malloc.hugetlb=1:glibc.malloc.arena_max=${arenaCount}`,
+    [variable]: `${hugePages}glibc.malloc.arena_max=${arenaCount}`,
   }
+}
+
+/**
+ * Returns the environment for a node that must save memory, or undefined if the tunables are the
+ * operator's. A huge page takes 2 MiB however little of it is used. A fixed threshold makes glibc
+ * return each large buffer to the kernel, where it would otherwise leave a hole in an arena.
+ */
+export function makeMallocFrugal(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv | undefined {
+  const tunables = env[variable]
+  if (tunables === undefined || tunables !== buildTuningVariables()[variable]) return undefined
+  return { ...env, [variable]: tunables.replace(hugePages, fixedThreshold) }
 }

@@ -16,7 +16,7 @@ import { rememberMembers } from '../settings/known-members.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { assertNoData, type MachineFiles, suffixOf } from './machine-files.ts'
-import { chooseNodeCount } from './machine-size.ts'
+import { chooseNodeCount, isSmallMachine } from './machine-size.ts'
 import {
   assertCanListen,
   type Member,
@@ -46,7 +46,7 @@ export async function bringUp(
 ): Promise<number> {
   const count = parseNodeCount(options)
   if (files.config(count) === undefined) divideMachine(out, files, count)
-  else if (options.nodes === undefined && files.config(2) === undefined) suggestMoreNodes(out)
+  else if (options.nodes === undefined && files.config(2) === undefined) suggestSize(out, files)
   const first = files.firstConfig()
   const starts = options.start !== false && hasServices(files)
   const start = (ordinal: number, config: NodeConfig, hasChanged: boolean): void => {
@@ -98,7 +98,14 @@ function divideMachine(out: Output, files: MachineFiles, count: number): void {
   )
 }
 
-function suggestMoreNodes(out: Output): void {
+function suggestSize(out: Output, files: MachineFiles): void {
+  if (files.firstConfig().node.memory !== undefined) return
+  if (isSmallMachine()) {
+    out.line(
+      "The node will size itself for all of this machine's memory. To leave some to other\n" +
+        `programs, set node.memory in ${files.configFile(1)} (docs/operate/one-server.md).`,
+    )
+  }
   const count = chooseNodeCount()
   if (count === 1) return
   out.line(`A node uses about two cores. "schedd init --nodes auto" runs ${count} on this machine.`)

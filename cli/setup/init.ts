@@ -17,6 +17,7 @@ import {
   assertCanListen,
   resolveDataDirectory,
   buildFirstLocation,
+  buildMemorySetting,
   parseShardCount,
   findOnlyAddress,
 } from './own-node.ts'
@@ -90,7 +91,7 @@ async function createCluster(
   const backupKey = options.encryptBackups === true ? await makeBackupKey() : undefined
   const backup = plan && { ...plan.backup, ...(backupKey && { encryptTo: [backupKey.recipient] }) }
   const ownSettings = () => ({
-    node: { id: 1, dataDirectory, mayFoundCluster: false },
+    node: { id: 1, dataDirectory, mayFoundCluster: false, ...buildMemorySetting(options) },
     cluster: {
       name,
       shards: shards === undefined ? fitting : parseShardCount(shards),

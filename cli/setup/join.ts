@@ -18,6 +18,7 @@ import {
   assertCanListen,
   resolveDataDirectory,
   buildFirstLocation,
+  buildMemorySetting,
 } from './own-node.ts'
 import { findPinnedNode, findPinnedCertificate, isOfOtherCluster } from './redeem.ts'
 import { Registry } from './registry.ts'
@@ -60,6 +61,7 @@ async function joinCluster(
   token: setupTools.JoinToken & { readonly text: string },
 ): Promise<void> {
   const dataDirectory = resolveDataDirectory(options)
+  const memory = buildMemorySetting(options)
   assertNoData(dataDirectory)
   const node = await findPinnedNode(token)
   const place = buildFirstLocation(options, options.address ?? node.localAddress)
@@ -75,7 +77,7 @@ async function joinCluster(
   restoreEnvironment(out, files)
   const { backup } = bundle
   const written = {
-    node: { id, dataDirectory, joinToken },
+    node: { id, dataDirectory, joinToken, ...memory },
     cluster: { ...bundle.cluster, nodes },
     ...keys,
     ...bundle.settings,

@@ -1,4 +1,4 @@
-// Chooses how many nodes fill a machine, for `--nodes auto`.
+// Chooses how many nodes fill a machine, for `--nodes auto`, and tells whether it is small.
 
 import { availableParallelism } from 'node:os'
 import { setupTools } from '#engine'
@@ -15,11 +15,13 @@ export const shardsDefault = 16
 
 export function chooseNodeCount(
   cores: number = availableParallelism(),
-  memoryBytes: number = setupTools.readMemoryBytes(),
+  memoryBytes: number = setupTools.readMachineBytes(),
 ): number {
   const fitting = Math.min(cores / coresPerNode, memoryBytes / bytesPerNode, nodesMax)
   return Math.max(1, Math.floor(fitting))
 }
+
+export const isSmallMachine = (): boolean => setupTools.readMachineBytes() < bytesPerNode
 
 export function chooseShardCount(nodeCount: number): number {
   return Math.max(shardsDefault, shardsPerNode * nodeCount)

@@ -16,6 +16,8 @@ export const machineOptions = {
   '--host <name>': 'name of this machine in the cluster (default: its host name)',
   '--port <port>': 'client port; the next two are for peers and operators (default: 7400)',
   '--nodes <count>': 'nodes on this machine, ten ports apart; "auto" fills it (default: 1)',
+  '--memory <amount>':
+    'memory that each node may take, such as 512MiB (default: the whole machine)',
   '--tls-name <host>': repeatable("a further host for the certificate, such as a load balancer's"),
   ...directoryOption,
   '--data-directory <path>':

@@ -33,6 +33,16 @@ export const parseNodeCount = ({ nodes = '1' }: MachineOptions): number =>
 export const parseShardCount = (text: string): number =>
   parsePositiveInteger(text, '--shards', 1_024)
 
+/** Returns the part of the section `node` that `--memory` stands for. */
+export function buildMemorySetting({ memory }: Pick<MachineOptions, 'memory'>): {
+  memory?: string
+} {
+  if (memory === undefined) return {}
+  const fault = setupTools.findMemoryFault(memory)
+  if (fault === undefined) return { memory }
+  throw new UsageError('--memory is not valid', fault.cause, fault.fix)
+}
+
 function parsePositiveInteger(text: string, flag: string, max: number): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text)
   throw new UsageError(`${flag}: "${text}" is not valid`, `it must be 1 to ${max}`, 'correct it')
@@ -114,6 +124,8 @@ export function assertOptionsMatchConfig(
 ): void {
   const own = ownMember(config)
   const { host: address, port } = hostAndPort(own.client)
+  const { parseMemory } = setupTools
+  const isSameMemory = parseMemory(options.memory ?? '') === parseMemory(config.node.memory ?? '')
   const pairs = {
     name: [options.name, config.cluster.name],
     shards: [options.shards, String(config.cluster.shards)],
@@ -131,6 +143,7 @@ export function assertOptionsMatchConfig(
     zone: [options.zone, own.zone],
     host: [options.host, own.host],
     port: [options.port, String(port)],
+    memory: [isSameMemory ? undefined : options.memory, config.node.memory],
     'tls-name': [options.tlsName, config.tls?.names],
     'data-directory': [
       options.dataDirectory && resolveDataDirectory(options),

@@ -18,6 +18,7 @@ import { explainIfOutdated } from './outdated-recovery.ts'
 import {
   assertCanListen,
   buildFirstLocation,
+  buildMemorySetting,
   findOnlyAddress,
   type NodeLocation,
   parseShardCount,
@@ -179,11 +180,12 @@ async function restoreData(
 function buildSettings(
   { settings, files }: Recovery,
   { machine, dataDirectory, place }: Site,
-  { name, shards, tlsName: names }: Pick<ClusterRestoreOptions, 'name' | 'shards' | 'tlsName'>,
+  options: Pick<ClusterRestoreOptions, 'name' | 'shards' | 'tlsName' | 'memory'>,
 ): Settings {
+  const { name, shards, tlsName: names } = options
   const count = shards === undefined ? {} : { shards: parseShardCount(shards) }
   const own = {
-    node: { id: 1, dataDirectory, mayFoundCluster: false },
+    node: { id: 1, dataDirectory, mayFoundCluster: false, ...buildMemorySetting(options) },
     ...settings,
     cluster: { ...settings.cluster, ...count, name, nodes: [{ id: 1, ...place }] },
     tls: { ...(settings['tls'] as Settings), ...(names && { names }) },

@@ -13,6 +13,7 @@ import { oidcSchema, requireVerifiedEmail } from './oidc-config.ts'
 import { awsSchema } from './aws-config.ts'
 import { backupSchema } from './backup-config.ts'
 import { tracingSchema } from './tracing-config.ts'
+import { memorySchema } from './memory-setting.ts'
 import { metricsConfig } from './metrics-config.ts'
 
 /** How long audit records are kept unless the configuration says otherwise. */
@@ -58,7 +59,7 @@ const node = z.strictObject({
     .meta({ since: '0.9.0' })
     .describe(
       "Another node's configuration, relative to this file. It supplies each setting that this " +
-        'file lacks, but of the section `node` only `countOnMachine`.',
+        'file lacks, but of the section `node` only `countOnMachine` and `memory`.',
     ),
   countOnMachine: z
     .int()
@@ -67,6 +68,7 @@ const node = z.strictObject({
     .optional()
     .meta({ since: '0.9.0' })
     .describe("The number of nodes that divide this machine's memory among them."),
+  memory: memorySchema,
 })
 
 const member = z.strictObject({

@@ -129,6 +129,7 @@ function findCrossFieldProblems(config: NodeConfig): string[] {
 export const environmentSettings = {
   SCHEDD_NODE_ID: ['node', 'id'],
   SCHEDD_DATA_DIRECTORY: ['node', 'dataDirectory'],
+  SCHEDD_MEMORY: ['node', 'memory'],
   SCHEDD_CLIENT_LISTEN_HOST: ['client', 'listenHost'],
   SCHEDD_LOG_LEVEL: ['log', 'level'],
 } as const
@@ -152,11 +153,12 @@ export function readConfigFile(path: string): unknown {
   const { sharedFile } = nodeSectionOf(own)
   if (typeof sharedFile !== 'string') return own
   const shared = parseFile(resolve(dirname(path), sharedFile))
-  const { countOnMachine, sharedFile: next } = nodeSectionOf(shared)
+  const { countOnMachine, memory, sharedFile: next } = nodeSectionOf(shared)
   if (!isSection(shared) || next !== undefined) {
     throw new ConfigError(path, ['node.sharedFile: must name a file with settings of its own'])
   }
-  return overlay({ ...shared, node: countOnMachine === undefined ? {} : { countOnMachine } }, own)
+  const inherited = Object.entries({ countOnMachine, memory }).filter(([, v]) => v !== undefined)
+  return overlay({ ...shared, node: Object.fromEntries(inherited) }, own)
 }
 
 function overlay(below: unknown, above: unknown): unknown {

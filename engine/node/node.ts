@@ -35,6 +35,7 @@ import type { Executor } from '#engine/delivery/attempt'
 import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
+import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import { ClockQuorum, quorumBoundedClock } from '#engine/scheduler/clock-quorum'
 import type { StateFormat } from '#engine/shard/codec/record-codec'
 import { defaultRaftConfig, type RaftConfig } from '#raft/core'
@@ -193,7 +194,8 @@ export class SchedNode implements NodeParts {
     const log = this.health.disk.watch(this.log)
     const tuning = { ...config.timing, ...config.raft, keptAfter: this.archiver.keptAfter }
     const ports = { log, clock, transport: this.withdrawal.filter(transport) }
-    this.host = createHost({ self, ...ports, ...tuning, onFatal })
+    const laggingBytesMax = readMemoryPlan().laggingLogBytesMax / config.cluster.shards
+    this.host = createHost({ self, ...ports, ...tuning, laggingBytesMax, onFatal })
     for (const raftGroup of this.log.recovered()) this.recovered.set(raftGroup.group, raftGroup)
     this.shards = new ShardSet(this)
     this.router = this.createRouter()

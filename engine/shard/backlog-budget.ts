@@ -12,6 +12,8 @@ export interface BacklogBudget {
   readonly linesMax: number
   /** The number of decoded tasks that each replica caches. */
   readonly cachedTasksMax: number
+  /** The size of those tasks together. */
+  readonly cachedBytesMax: number
   /** The number of removals of one kind that each replica loads ahead (WHEEL-8). */
   readonly removalsMax: number
   /** A replica with this many due tasks loads them in the background when it starts (WHEEL-9). */
@@ -22,6 +24,7 @@ export const unlimitedBudget: BacklogBudget = {
   tasksMax: Infinity,
   linesMax: Infinity,
   cachedTasksMax: limits.cleanTasksMax,
+  cachedBytesMax: limits.cleanBytesMax,
   removalsMax: Infinity,
   oldTasksMin: 16_384,
 }

@@ -3,7 +3,7 @@
 // concurrently delayed the node's requests by up to 30 ms.
 // It also accounts for the memory that the shards' unflushed changes may fill.
 
-import { readHeapBytes } from '#engine/kernel/heap-size'
+import { readHeapBytes } from '#engine/kernel/memory-plan'
 
 export const deferralLimits = {
   /**

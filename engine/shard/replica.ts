@@ -189,7 +189,8 @@ export class ShardReplica implements StateMachine {
     await this.adoptReleasedIndex()
     const { store, group } = this
     const onArrival = (): void => this.onApplied()
-    const bounds = { cleanTasksMax: this.backlogBudget().cachedTasksMax }
+    const { cachedTasksMax, cachedBytesMax } = this.backlogBudget()
+    const bounds = { cleanTasksMax: cachedTasksMax, cleanBytesMax: cachedBytesMax }
     this.rowCache = new RowCache({ store, group, meta: this.durable.shard, onArrival, bounds })
     this.current = this.rowCache.machine
     this.due = new DueTasks(this.rowCache.machine)

@@ -5,7 +5,7 @@
 
 import { type Linked, LinkedList } from '#base/linked-list'
 import { memoized } from '#engine/kernel/caches'
-import { readHeapBytes } from '#engine/kernel/heap-size'
+import { readHeapBytes, readMemoryPlan } from '#engine/kernel/memory-plan'
 import type { ReadPriority, StateStore } from '#storage'
 
 export const rowLimits = {
@@ -40,6 +40,7 @@ interface Pool {
 
 export class RowBudget {
   readonly #aheadBytesMax: number
+  readonly #demandBytesMax = Math.min(rowLimits.demandBytesMax, readMemoryPlan().demandRowBytesMax)
   readonly #demand: Pool = { rows: new LinkedList(), bytes: 0 }
   readonly #ahead: Pool = { rows: new LinkedList(), bytes: 0 }
 
@@ -65,7 +66,7 @@ export class RowBudget {
     row.bytes = rowLimits.overheadBytes + (isLarge && row.dueMs === undefined ? 0 : valueBytes)
     this.#link(row)
     const demand = this.#demand
-    while (demand.bytes > rowLimits.demandBytesMax) this.drop(demand.rows.first as CachedRow)
+    while (demand.bytes > this.#demandBytesMax) this.drop(demand.rows.first as CachedRow)
   }
 
   /** Protects a row that was read on demand as if it had been read ahead. */

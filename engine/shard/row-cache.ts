@@ -52,7 +52,7 @@ export interface RowCacheOptions {
   /** Called when records have arrived that the leader's scheduler has asked for. */
   readonly onArrival: () => void
   readonly budget?: RowBudget
-  readonly bounds?: { readonly cleanTasksMax: number }
+  readonly bounds?: { readonly cleanTasksMax: number; readonly cleanBytesMax?: number }
 }
 
 export class RowCache implements RecordLoader {

@@ -6,7 +6,12 @@ import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { PeerMessage } from '#raft/core'
 import { FastFailover } from './fast-failover.ts'
-import { RaftGroup, type RaftGroupOptions, retainedBytesMin } from './raft-group.ts'
+import {
+  type LogRetention,
+  RaftGroup,
+  type RaftGroupOptions,
+  retainedBytesMin,
+} from './raft-group.ts'
 import { type RaftGroupHandle, HostedRaftGroup } from './handle.ts'
 import { Outgoing } from './outgoing.ts'
 import type {
@@ -38,6 +43,8 @@ export interface HostOptions {
   readonly heartbeatTicks: number
   /** The log bytes that each Raft group retains. The default is `retainedBytesMin`. */
   readonly retainedBytes?: number
+  /** Lowers the log bytes that each Raft group retains for a live follower that lags. */
+  readonly laggingBytesMax?: number
   /**
    * Returns the index after which a Raft group's log must be kept, in memory and on disk, even if
    * the state is already durable beyond it.
@@ -69,7 +76,7 @@ export class Host {
   private readonly log: LogStore
   private readonly transport: Transport
   private readonly clock: Clock
-  private readonly retainedBytes: number
+  private readonly retention: LogRetention
   private readonly keptAfter: (group: RaftGroupId) => number
   private readonly groups = new Map<RaftGroupId, RaftGroup>()
   private readonly runner: RoundRunner
@@ -84,7 +91,8 @@ export class Host {
     this.log = options.log
     this.transport = options.transport
     this.clock = options.clock
-    this.retainedBytes = options.retainedBytes ?? retainedBytesMin
+    const { retainedBytes = retainedBytesMin, laggingBytesMax = Infinity } = options
+    this.retention = { retainedBytes, laggingBytesMax }
     this.keptAfter = options.keptAfter ?? (() => Infinity)
     const onFatal = (error: unknown): void => {
       if (this.failed) return
@@ -115,7 +123,7 @@ export class Host {
   addRaftGroup(options: RaftGroupOptions): RaftGroupHandle {
     assert(!this.groups.has(options.id), 'a group is added once')
     const nowMs = (): number => this.clock.monotonicMs()
-    const group = new RaftGroup({ ...options, nowMs, retainedBytes: this.retainedBytes })
+    const group = new RaftGroup({ ...options, nowMs, ...this.retention })
     this.groups.set(options.id, group)
     group.machine.attach(() => {
       this.runner.applier.resume(group)

@@ -46,6 +46,12 @@ interface QueuedProposal {
   readonly waiter: Waiter<ProposalOutcome>
 }
 
+/** How much of its flushed log a Raft group keeps. `HostOptions` describes the fields. */
+export interface LogRetention {
+  readonly retainedBytes: number
+  readonly laggingBytesMax: number
+}
+
 export interface RaftGroupOptions {
   readonly id: RaftGroupId
   readonly core: RaftNode
@@ -113,14 +119,16 @@ export class RaftGroup {
   private sizes: { index: LogIndex; bytes: number }[] = []
   private retainedBytes = 0
   private readonly retainedBytesMin: number
+  private readonly laggingBytesMax: number
   private readonly followsLazily: boolean
 
-  constructor(options: RaftGroupOptions & { retainedBytes: number; nowMs: () => number }) {
+  constructor(options: RaftGroupOptions & LogRetention & { nowMs: () => number }) {
     this.id = options.id
     this.core = options.core
     this.self = options.core.status().self
     this.machine = options.machine
     this.retainedBytesMin = options.retainedBytes
+    this.laggingBytesMax = Math.min(retainedBytesMax, options.laggingBytesMax)
     this.onLeadership = options.onLeadership
     this.nowMs = options.nowMs
     this.followsLazily = options.followsLazily === true
@@ -316,7 +324,7 @@ export class RaftGroup {
       if (this.catchingUp.has(node)) needed = Math.min(needed, reached)
       else if (recentActive) needed = Math.min(needed, match)
     }
-    const bytesMax = this.catchingUp.size > 0 ? retainedBytesCatchUpMax : retainedBytesMax
+    const bytesMax = this.catchingUp.size > 0 ? retainedBytesCatchUpMax : this.laggingBytesMax
     let bytes = this.retainedBytes
     let until = this.core.firstIndex - 1
     for (const { index, bytes: size } of this.sizes) {

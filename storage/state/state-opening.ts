@@ -40,9 +40,27 @@ export interface StateStoreOptions {
   readonly verify?: 'full' | 'structure'
   /** Tests lower these limits, so that a small store is treated like a large one. */
   readonly verification?: VerificationLimits
-  /** The memory of the machine or container. By default it counts as small. */
-  readonly memoryBytes?: number
+  readonly memory?: StoreMemory
 }
+
+/** The node's memory, and limits that can only lower LevelDB's usual sizes. */
+interface StoreMemory {
+  readonly memoryBytes: number
+  readonly writeBufferBytesMax: number
+  readonly blockCacheBytesMax: number
+  readonly openTableBytesMax: number
+  readonly mappedTableBytesMax: number
+}
+
+const unknownMemory: StoreMemory = {
+  memoryBytes: 0,
+  writeBufferBytesMax: Infinity,
+  blockCacheBytesMax: Infinity,
+  openTableBytesMax: Infinity,
+  mappedTableBytesMax: Infinity,
+}
+/** LevelDB keeps at least this many tables open, and maps each of them into memory. */
+const openTablesMin = 64
 
 /**
  * Each node's buffer is smaller by up to this share. Replicas write the same data and would
@@ -141,25 +159,31 @@ async function catchDamage(check: Promise<unknown>): Promise<StateDamageError | 
  * Descriptors cannot run out because of this. LevelDB maps the first 1,000 tables, holds at most a
  * fifth of the process's descriptors for further ones, and reopens the rest for each read.
  */
-function chooseOpenTablesMax(memoryBytes: number): number {
+function chooseOpenTablesMax({ memoryBytes, openTableBytesMax }: StoreMemory): number {
   // In the benchmarks' aged stores, the index and the filter each take about 1 % of a table.
   const bytesPerOpenTable = 320 << 10
-  return Math.max(1_000, Math.floor(memoryBytes / 8 / bytesPerOpenTable))
+  const usual = Math.max(1_000, memoryBytes / 8 / bytesPerOpenTable)
+  return Math.floor(Math.min(usual, openTableBytesMax / bytesPerOpenTable))
 }
 
 function createDatabase(directory: string, options: StateStoreOptions): Database {
   const sizes = options.space?.sizes ?? chooseFileSizes(Infinity)
-  const writeBufferBytes = sizes.largeWriteBufferBytes ?? sizes.writeBufferBytes
+  const { memory = unknownMemory } = options
+  const usualBytes = sizes.largeWriteBufferBytes ?? sizes.writeBufferBytes
+  const writeBufferBytes = Math.min(usualBytes, memory.writeBufferBytesMax)
   const share = 1 - writeBufferSpread * (((options.node ?? 0) * goldenRatio) % 1)
   return new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',
     compression: options.compression ?? true,
     writeBufferSize: options.writeBufferBytes ?? Math.round(writeBufferBytes * share),
-    cacheSize: 32 * 1024 * 1024,
-    maxOpenFiles: chooseOpenTablesMax(options.memoryBytes ?? 0),
+    cacheSize: Math.min(32 * 1024 * 1024, memory.blockCacheBytesMax),
+    maxOpenFiles:
+      memory.mappedTableBytesMax < Infinity ? openTablesMin : chooseOpenTablesMax(memory),
     blockSize: 8 * 1024,
-    maxFileSize: options.maxFileBytes ?? sizes.tableBytes,
+    maxFileSize:
+      options.maxFileBytes ??
+      Math.min(sizes.tableBytes, Math.floor(memory.mappedTableBytesMax / openTablesMin)),
   })
 }
 

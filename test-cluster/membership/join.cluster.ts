@@ -6,6 +6,7 @@ import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { loadConfig, setupTools } from '#engine'
+import { eventually } from '../rig/cluster-fixture.ts'
 import { findJoinTokens, type Machine, machineFor, untilPlaced } from '../rig/machine.ts'
 
 const keyFiles = Object.values(setupTools.keyFileNames)
@@ -69,6 +70,28 @@ async function restores(t: TestContext, old: Machine): Promise<void> {
   assert.match(await fresh.run('task get kept'), /PENDING/)
 }
 
+test('one server with backups has no problem, and sizes itself by its setting', async (t) => {
+  const [a, b] = [await machineFor(t, 'a'), await machineFor(t, 'b')]
+  const init = `init --address 127.0.0.1 --shards 2 --backup ${a.root}/backups --memory`
+  fs.mkdirSync(join(a.root, 'backups'))
+  await assert.rejects(a.setUp(`${init} 512`), /--memory .*has no unit.*at least 384MiB/s)
+  const [token] = findJoinTokens(await a.setUp(`${init} 512m`))
+  await a.setUp(`${init} 0.5GiB`)
+  await assert.rejects(a.setUp(`${init} 1GiB`), /--memory differs/)
+  const { memoryBytes, heapBytesMax } = await a.start().event('starting')
+  assert.equal(memoryBytes, 512 << 20)
+  assert.ok(Number(heapBytesMax) < 256 << 20, `a heap of ${String(heapBytesMax)} bytes`)
+  assert.match(await a.run('cluster health --wait 1m'), /machines +this single server has no red/)
+  const listProblems = () => a.run('problems -A').catch(({ stdout }: { stdout: string }) => stdout)
+  const until = (isMet: (problems: string) => boolean) =>
+    eventually('the problems', () => listProblems().then((text) => isMet(text) || text))
+  await until((problems) => !/WARNING|ERROR/.test(problems))
+
+  await b.setUp(`join ${token} --memory 1G`)
+  assert.equal((await b.start().event('starting'))['memoryBytes'], 1 << 30)
+  await until((problems) => problems.includes('not safe yet: it has 2 of the 3'))
+})
+
 test('a cluster is set up with one command on each machine', { timeout: 600_000 }, async (t) => {
   const [a, b] = [await machineFor(t, 'a'), await machineFor(t, 'b')]
   const [c, d] = [await machineFor(t, 'c'), await machineFor(t, 'd')]
@@ -116,14 +139,14 @@ test('a cluster is set up with one command on each machine', { timeout: 600_000 
   await t.test('without the first machine, another one joins with two nodes', async () => {
     await d.setUp(`join ${await b.token()} --nodes 2`)
     // The second node follows the first one's file, here as if it had about 2 GiB.
-    const count = Math.ceil(Math.min(setupTools.readMemoryBytes() / 2 ** 31, 101))
+    const count = Math.ceil(Math.min(setupTools.readMachineBytes() / 2 ** 31, 101))
     const shared = join(d.etc, 'schedd.yaml')
     const text = fs.readFileSync(shared, 'utf8')
     fs.writeFileSync(shared, text.replace('countOnMachine: 2', `countOnMachine: ${count}`))
     const second = d.start('schedd-2.yaml')
     await Promise.all([d.start().event('ready'), second.event('ready')])
     const { heapBytesMax } = await second.event('starting')
-    assert.ok(Number(heapBytesMax) < setupTools.readMemoryBytes() / count)
+    assert.ok(Number(heapBytesMax) < setupTools.readMachineBytes() / count)
     await b.run('node remove 1 --force --wait')
     await b.run('cluster rebalance --wait')
     // This node's configuration lists only the node that is gone.

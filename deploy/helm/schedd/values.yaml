@@ -34,6 +34,7 @@ storage:
   className: ""
 
 # If you set limits.memory, give at least 4Gi. The heap may take three quarters of it.
+# For a smaller pod, also set config.node.memory to the same amount.
 resources:
   requests: { cpu: "1", memory: 2Gi }
 

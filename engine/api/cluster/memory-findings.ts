@@ -35,8 +35,9 @@ function explain(shortage: MemoryShortage, { groups }: Report) {
     return {
       detail: `The node holds ${held}. It aborts when its heap is full.`,
       remedy:
-        `Restart it with NODE_OPTIONS=--max-old-space-size=${2 * toMib(limitBytes)} and enough ` +
-        'memory for that, or run fewer large tasks at once.',
+        'Restart it with a larger node.memory, or with ' +
+        `NODE_OPTIONS=--max-old-space-size=${2 * toMib(limitBytes)} and enough memory for that. ` +
+        'Or run fewer large tasks at once.',
     }
   }
   const enlarge = kind === 'container' ? "Raise the container's memory limit" : 'Add memory'
@@ -60,7 +61,7 @@ function explainBacklog({ cappedQueues = [], largestQueues = [] }: MemoryShortag
     queues === ''
       ? 'Each due task takes memory. Those that no longer fit will have to wait on disk.'
       : `Further tasks of ${queues} wait on disk until the backlog has shrunk.`
-  const enlarge = 'restart the node with more memory and a larger heap'
+  const enlarge = 'restart the node with more memory (node.memory) and a larger heap'
   return {
     detail: cause + effect,
     remedy: `Work off, cancel or postpone the oldest tasks, or ${enlarge}.`,

@@ -20,6 +20,8 @@ export { parseCertificates, readAuthority } from '#engine/cluster/tls/own-issuer
 export { newKey, toPem, signAuthority } from '#engine/cluster/tls/x509'
 export { hostAndPort } from '#engine/kernel/addresses'
 export { readConfigFile } from '#engine/kernel/config'
+export { type MemoryPlan, planMemory, readMachineBytes } from '#engine/kernel/memory-plan'
+export { findMemoryFault, parseMemory } from '#engine/kernel/memory-setting'
 export {
   buildRecoveryStamp,
   fingerprintKeys,
@@ -29,4 +31,3 @@ export {
 } from '#engine/kernel/recovery-stamp'
 export { openDataDirectory } from '#storage'
 export { memberFilePath } from '../process/member-file.ts'
-export { readMemoryBytes, shareMemory } from '../process/heap.ts'

@@ -9,7 +9,7 @@ import { metadataGroupId, getWantedMembers } from '#engine/cluster/metadata/topo
 import { retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { RaftGroupHandle } from '#raft/host'
 import { adviseOnReadAhead } from '../health/device-read-ahead.ts'
-import { readMemoryBytes } from '../process/heap.ts'
+import { readMachineBytes, readMemoryPlan } from '#engine/kernel/memory-plan'
 import { logEvent } from '../process/log.ts'
 import {
   listAddressDifferences,
@@ -76,7 +76,8 @@ export class HealthMonitor {
     const { environment, files, warn } = this.node
     const advice = await adviseOnReadAhead(files.state)
     if (advice === undefined) return
-    if ((await environment.measure(files)).diskUsedBytes > readMemoryBytes()) warn(advice, {})
+    const { diskUsedBytes } = await environment.measure(files)
+    if (diskUsedBytes > readMachineBytes() / readMemoryPlan().nodesOnMachine) warn(advice, {})
   }
 
   /** This has its own timer, because it must report a fatal error, which ends background jobs. */

@@ -22,7 +22,7 @@ import type { Route } from '#engine/delivery/webhook/connector'
 import { computeIdleBudget } from '#engine/delivery/webhook/idle-budget'
 import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
 import type { NodeConfig } from '#engine/kernel/config'
-import { readHeapBytes } from '#engine/kernel/heap-size'
+import { readHeapBytes, readMemoryPlan } from '#engine/kernel/memory-plan'
 import { seedKeyTables } from '#base/compact/key-table'
 import { type BacklogBudget, computeBacklogBudget } from '#engine/shard/backlog-budget'
 import type { TaskTracer } from '#engine/shard/task-tracer'
@@ -38,7 +38,6 @@ import {
   recordFile,
   type StateStore,
 } from '#storage'
-import { readMemoryBytes } from './heap.ts'
 import { memberFilePath } from './member-file.ts'
 import { measureMemory } from './memory-use.ts'
 
@@ -138,17 +137,19 @@ export const realEnvironment: NodeEnvironment = {
   },
   measureMemory,
   backlogBudget: (replicaCount) => {
-    memorySizes ??= { heapBytes: readHeapBytes(), memoryBytes: readMemoryBytes() }
-    return computeBacklogBudget(memorySizes, replicaCount)
+    memorySizes ??= { heapBytes: readHeapBytes(), memoryBytes: readMemoryPlan().backlogBytes }
+    const budget = computeBacklogBudget(memorySizes, replicaCount)
+    const shareBytes = readMemoryPlan().cachedTaskBytesMax / Math.max(1, replicaCount)
+    return { ...budget, cachedBytesMax: Math.min(budget.cachedBytesMax, shareBytes) }
   },
-  idleConnectionsMax: () => computeIdleBudget(readMemoryBytes()),
+  idleConnectionsMax: () => computeIdleBudget(readMemoryPlan().memoryBytes),
   openDirectory: openDataDirectory,
   dataDisk: (path) => new DataDisk(path),
   openState: async ({ path, state, metadataCopyFile, nodeId }) => {
     const disk = new DataDisk(path)
-    const memoryBytes = readMemoryBytes()
-    const space = { disk, sizes: await disk.chooseFileSizes(memoryBytes) }
-    return await openStateStore(state, { metadataCopyFile, node: nodeId, space, memoryBytes })
+    const memory = readMemoryPlan()
+    const space = { disk, sizes: await disk.chooseFileSizes(memory.memoryBytes) }
+    return await openStateStore(state, { metadataCopyFile, node: nodeId, space, memory })
   },
   openLog: async ({ path, wal }) => {
     const { segmentBytes } = await new DataDisk(path).chooseFileSizes()
@@ -163,7 +164,7 @@ export const realEnvironment: NodeEnvironment = {
     new AttemptRouter({
       webhooks: new WebhookThread({
         ...config.webhook,
-        idleConnectionsMax: computeIdleBudget(readMemoryBytes()),
+        idleConnectionsMax: computeIdleBudget(readMemoryPlan().memoryBytes),
         clock,
         secrets,
         reportTokens: secrets.reportTokens,

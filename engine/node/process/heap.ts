@@ -1,9 +1,10 @@
 // Tunes V8's garbage collector and compilers for short pauses and low CPU use. These flags do not
-// cap memory, which is bounded by the limits of each cache and buffer. A "peak" is a time when many
+// cap memory, which is the job of kernel/memory-plan.ts. A "peak" is a time when many
 // tasks are due at once, and a "scavenge" is a collection of V8's young generation.
 
-import { availableParallelism, totalmem } from 'node:os'
+import { availableParallelism } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { type MemoryPlan, readMemoryPlan } from '#engine/kernel/memory-plan'
 
 /**
  * A node with the recommended 4 GiB has more than this. The kernel keeps some memory for itself,
@@ -13,30 +14,20 @@ const ample = { memoryBytes: 3.5 * 2 ** 30, heapBytes: 1.5 * 2 ** 30 } as const
 /** A busy node fills about three: its main thread, its webhook thread and LevelDB's merges. */
 const ampleCores = 4
 
-let nodesOnMachine = 1
-
-/** Declares how many nodes share the memory. Call it before anything is sized. */
-export function shareMemory(nodeCount: number): void {
-  nodesOnMachine = nodeCount
-}
-
-/** Returns this node's share of the machine's memory, or of its container's lower limit. */
-export function readMemoryBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Infinity) / nodesOnMachine
-}
-
 /**
  * Returns how far the heap may outgrow its live objects, in percent. A lower figure saves memory,
  * but brings more full collections, and each holds up calls. V8 never plans beyond its limit.
  */
-function chooseHeapGrowth(): number {
-  const [memoryBytes, heapBytes] = [readMemoryBytes(), getHeapStatistics().heap_size_limit]
+function chooseHeapGrowth({ memoryBytes, isFrugal }: MemoryPlan): number {
+  if (isFrugal) return 25
+  const heapBytes = getHeapStatistics().heap_size_limit
   if (memoryBytes < ample.memoryBytes || heapBytes < ample.heapBytes) return 60
   return memoryBytes < 2 * ample.memoryBytes || heapBytes < 2 * ample.heapBytes ? 150 : 400
 }
 
 /** Sets V8's flags for the whole process. Call it before starting a node. */
 export function tuneHeap(): void {
+  const plan = readMemoryPlan()
   // By default, V8 starts a full collection for every 32 MiB of new buffers, which can be many
   // times a second while entries are replicated. This flag counts buffers as part of the heap.
   setFlagsFromString('--external-memory-accounted-in-global-limit')
@@ -44,14 +35,15 @@ export function tuneHeap(): void {
   // expects that of the temporary objects for writing records.
   setFlagsFromString('--no-allocation-site-pretenuring')
   // An idle V8 would unmap its free pages one by one, and pause all threads each time. After a
-  // large burst, that lasts long enough to cause elections. Node 26 no longer has the flag.
-  if (process.versions.node.startsWith('24.'))
+  // large burst, that lasts long enough to cause elections, unless the heap is small. Node 26 no
+  // longer has the flag.
+  if (!plan.isFrugal && process.versions.node.startsWith('24.'))
     setFlagsFromString('--no-memory-reducer-favors-memory')
   // In a peak, many young objects are still alive and must be copied, while calls wait. Scavenging
   // when the generation is a quarter full keeps those pauses short.
   setFlagsFromString('--minor-gc-task-trigger=25')
-  setFlagsFromString(`--heap-growing-percent=${chooseHeapGrowth()}`)
-  if (availableParallelism() / nodesOnMachine < ampleCores) restrainHelperThreads()
+  setFlagsFromString(`--heap-growing-percent=${chooseHeapGrowth(plan)}`)
+  if (availableParallelism() / plan.nodesOnMachine < ampleCores) restrainHelperThreads()
 }
 
 /** Without spare cores, V8's helper threads take their time from the main thread. */

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path'
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import type { MemoryUse } from '#engine/cluster/metadata/node-status'
+import { readOldSpaceOption } from '#engine/kernel/memory-plan'
 
 /** The heap in use after the last full collection. All nodes of a process share it. */
 let survivedBytes = 0
@@ -29,10 +30,8 @@ function measureHeap(): MemoryUse {
     observer.observe({ entryTypes: ['gc'] })
   }
   // V8's figure includes up to 192 MiB for young objects, which lasting ones cannot use. That is a
-  // small share unless the operator has chosen a small heap.
-  const options = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
-  const chosenMib = Number([...options.matchAll(/--max.old.space.size=(\d+)/g)].at(-1)?.[1])
-  const limitBytes = Math.min(heapBytes, chosenMib * 2 ** 20 || Infinity)
+  // small share unless the heap is small.
+  const limitBytes = Math.min(heapBytes, readOldSpaceOption())
   return { kind: 'heap', usedBytes: Math.min(survivedBytes, nowBytes), limitBytes }
 }
 

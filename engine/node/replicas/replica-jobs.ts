@@ -3,7 +3,7 @@
 // a load peak, and backfill the indexes of tasks by creation and end time.
 
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
-import { readHeapBytes } from '#engine/kernel/heap-size'
+import { readHeapBytes } from '#engine/kernel/memory-plan'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import { Prefetcher, prefetchLimits, type PrefetchObserver } from '#engine/scheduler/prefetcher'
 import { preparedStepsOf } from '#engine/scheduler/schedules/prepared-steps'

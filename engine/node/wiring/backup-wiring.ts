@@ -2,11 +2,12 @@
 // between backups.
 
 import { readBackupSchedule } from '#engine/catalog/backup-schedule'
-import { Archiver } from '#engine/cluster/backup/archiver'
+import { archiveLimits, Archiver } from '#engine/cluster/backup/archiver'
 import { BackupWriter } from '#engine/cluster/backup/backup-writer'
 import { openBackupStore, type OpenStore } from '#engine/cluster/backup/open-store'
 import { compressOffThread } from '#engine/cluster/backup/part-compression'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
+import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import { listRecipientWarnings } from '../backup/backup-warnings.ts'
 import type { NodeContext } from '../replicas/node-context.ts'
 import type { NodeParts } from '../replicas/shard-set.ts'
@@ -34,7 +35,9 @@ export function createArchiver(node: NodeParts): Archiver {
     onFatal,
     clock: node.quorumBoundedClock,
     random: environment.random,
-    nodeBytesMax: environment.backups?.unarchivedBytesMax,
+    nodeBytesMax:
+      environment.backups?.unarchivedBytesMax ??
+      Math.min(archiveLimits.nodeBytesMax, readMemoryPlan().unarchivedBytesMax),
     config: () => node.config.backup,
     schedule: () => node.startedMetadata && readBackupSchedule(node.resources.table),
     finalizedLevel: () => versionInForce(node.topology, node.resources.table).level,

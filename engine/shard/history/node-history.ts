@@ -7,6 +7,7 @@
 import { pack, unpack } from 'msgpackr'
 import { type Clock, nextTurn } from '#base/clock'
 import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
+import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import type { ShardReplica } from '../replica.ts'
 import type { RecordFile } from '#storage'
 import { type HistoryPart, type HistoryQuery, HistorySums } from './history-sums.ts'
@@ -200,7 +201,8 @@ export class NodeHistory {
   }
 
   #getOrCreateShard(raftGroup: number): ShardHistory {
-    const { tierBytesMax, sharesMin } = historyLimits
+    const { sharesMin } = historyLimits
+    const tierBytesMax = Math.min(historyLimits.tierBytesMax, readMemoryPlan().historyTierBytesMax)
     const share = (): number => tierBytesMax / Math.max(sharesMin, this.#shards.size)
     const history = this.#shards.get(raftGroup) ?? new ShardHistory(share)
     this.#shards.set(raftGroup, history)

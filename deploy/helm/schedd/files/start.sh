@@ -23,8 +23,10 @@ rm -f /tmp/settled
 [ ! -e "$volume/drained" ] || mv "$volume/drained" "$volume/undraining"
 settle &
 
+config=/etc/schedd/config/node-$node.yaml
 # By itself Node lets its heap take only half of a limit. Your own NODE_OPTIONS come last, and win.
-if [ -n "${MEMORY_LIMIT_MIB:-}" ]; then
+# A node that has the setting node.memory sizes its heap from that instead.
+if [ -n "${MEMORY_LIMIT_MIB:-}" ] && [ -z "${SCHEDD_MEMORY:-}" ] && ! grep -q '^  memory:' "$config"; then
     export NODE_OPTIONS="--max-old-space-size=$((MEMORY_LIMIT_MIB * 3 / 4)) ${NODE_OPTIONS:-}"
 fi
-exec schedd --config "/etc/schedd/config/node-$node.yaml"
+exec schedd --config "$config"
