@@ -117,9 +117,17 @@ export function ownBytes(pid: number): number {
 
 /** The most memory that the process ever had in use. */
 export function peakBytes(pid: number): number {
-  return (
-    Number(/^VmHWM:\s+(\d+) kB$/m.exec(readTextOrEmpty(`/proc/${pid}/status`))?.[1] ?? 0) * 1024
-  )
+  return readStatusBytes(pid, 'VmHWM')
+}
+
+/** The memory that the process has in use, including the pages of files that it has mapped. */
+export function residentBytes(pid: number): number {
+  return readStatusBytes(pid, 'VmRSS')
+}
+
+function readStatusBytes(pid: number, field: string): number {
+  const status = readTextOrEmpty(`/proc/${pid}/status`)
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1] ?? 0) * 1024
 }
 
 function readTextOrEmpty(path: string): string {

@@ -84,7 +84,7 @@ export async function machineFor(
 export type Machine = Awaited<ReturnType<typeof machineFor>>
 
 /** Connects with the machine's root key. Calls wait long enough for a restart. */
-export function connectTo({ etc }: Machine, attemptsMax = Infinity): SchedulerClient {
+export function connectTo({ etc }: Pick<Machine, 'etc'>, attemptsMax = Infinity): SchedulerClient {
   const read = (name: string): string => fs.readFileSync(join(etc, name), 'utf8').trim()
   const { nodes } = loadConfig(join(etc, 'schedd.yaml'), {}).cluster
   const security = { apiKey: read('root.key'), tls: { authority: read('authority.pem') } }

@@ -15,7 +15,10 @@ import { pythonEnv, pythonFor } from '../servers/python.ts'
 import type { Traffic, Work } from './traffic.ts'
 
 /** Returns the receiver's URL. */
-export async function startSlowReceiver(t: TestContext, traffic: Traffic): Promise<string> {
+export async function startSlowReceiver(
+  t: { after(close: () => void): void },
+  traffic: Pick<Traffic, 'noteStart'>,
+): Promise<string> {
   const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
     const run = (body: unknown): void => {
       const { id, ms, filler } = body as Work
