@@ -112,8 +112,8 @@ export class Connections {
     if (origin.isSecure && origin.lacksTrustedConnection(nowMs))
       policy.recordColdOrigin(name, nowMs)
     delivery.queuedMs = nowMs
-    origin.queue.add(delivery)
-    if (origin.queue.size > origin.idle.length) origin.allowance += 1 / reuseLimits.waitsMax
+    origin.queue.push(delivery)
+    if (origin.queue.length > origin.idle.length) origin.allowance += 1 / reuseLimits.waitsMax
     this.resize(origin, delivery.attempt.connectionsMax)
     this.serve(origin, nowMs)
   }
@@ -156,7 +156,8 @@ export class Connections {
    * handshakes, or a task with a short timeout would start at the back again and again.
    */
   withdraw(delivery: Delivery): void {
-    this.origins.get(computePoolName(delivery))?.queue.delete(delivery)
+    const queue = this.origins.get(computePoolName(delivery))?.queue
+    if (queue?.includes(delivery)) queue.splice(queue.indexOf(delivery), 1)
   }
 
   /** Returns whether the attempt's origin has as many connections as it may have. */
@@ -249,8 +250,8 @@ export class Connections {
   }
 
   private reuse(origin: Origin, connection: Connection, next: Delivery, nowMs: number): void {
-    origin.queue.delete(next)
-    const spare = origin.handshakes.length > origin.queue.size && origin.handshakes.pop()
+    origin.queue.shift()
+    const spare = origin.handshakes.length > origin.queue.length && origin.handshakes.pop()
     if (spare) this.handshakes.cancel(spare)
     if (spare) this.updateQueued(origin)
     this.releaseAddresses(connection)
@@ -260,7 +261,7 @@ export class Connections {
   /** Opens connections for the waiting attempts, or queues their handshakes. */
   private grow(origin: Origin, nowMs: number): void {
     while (
-      origin.queue.size > origin.handshakes.length &&
+      origin.queue.length > origin.handshakes.length &&
       origin.plannedCount < this.limitOf(origin)
     ) {
       if (this.prefersWaiting(origin, nowMs)) return this.revisit(origin)
@@ -332,7 +333,7 @@ export class Connections {
     if (first === undefined || origin.connections.size >= this.limitOf(origin)) return false
     const nowMs = clock.monotonicMs()
     const mayAge = origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs)
-    origin.queue.delete(first)
+    origin.queue.shift()
     const connection = this.addConnection(origin, mayAge, nowMs)
     const send = (): void => {
       if (first.isReported || connection.isClosed) this.replace(origin, connection)

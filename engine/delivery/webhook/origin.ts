@@ -35,8 +35,11 @@ export class Origin {
   allowance = 1
   /** How long the last answered request took. */
   requestMs = 0
-  /** The attempts that wait for a connection, oldest first. */
-  readonly queue = new Set<Delivery>()
+  /**
+   * The attempts that wait for a connection, oldest first. A Set would keep them alive in its
+   * abandoned tables (base/slot-map.ts).
+   */
+  readonly queue: Delivery[] = []
 
   constructor(name: string, destination: Destination, nowMs: number) {
     this.name = name
@@ -47,7 +50,7 @@ export class Origin {
   }
 
   get first(): Delivery | undefined {
-    return this.queue.values().next().value
+    return this.queue[0]
   }
 
   /** The connections that exist or wait for their handshake. */
@@ -80,7 +83,7 @@ export class Origin {
     if (nowMs - Math.max(this.first.queuedMs, this.grownMs) < patienceMs) return
     let { requestMs } = this
     for (const { sentMs } of this.connections) requestMs = Math.max(requestMs, nowMs - sentMs)
-    const needed = Math.ceil((this.queue.size * requestMs) / patienceMs)
+    const needed = Math.ceil((this.queue.length * requestMs) / patienceMs)
     this.allowance = Math.max(this.allowance, this.plannedCount + Math.max(1, needed))
     this.grownMs = nowMs
   }
