@@ -213,11 +213,14 @@ for (const history of ['is new', 'has failed']) {
       report(executor, buildAttempt(`http://shop.test:${port}/`, { timeoutMs }))
     const length = lookupLimits.searchesMax.UNKNOWN
     const dead = Array.from({ length }, (_, n) => ask(`dead${n}.test`))
-    const hurried = await send(20)
+    const hurried = [await send(20), await send(20)]
     const patient = send(60_000)
     pass(queryTimeoutMs)
-    assert.deepEqual([hurried.outcome, (await patient).outcome], ['NOT_SENT', 'SUCCEEDED'])
-    assert.equal(hurried.error, 'never sent: this node was busy with other name lookups for 20 ms')
+    assert.equal((await patient).outcome, 'SUCCEEDED')
+    for (const { outcome, error } of hurried) {
+      assert.equal(outcome, 'NOT_SENT')
+      assert.equal(error, 'never sent: this node was busy with other name lookups for 20 ms')
+    }
     await Promise.all(dead)
   })
 }

@@ -16,6 +16,7 @@
 //   REUSE-10. One address has at most `earlyPerAddressMax` unused connections that were opened
 //       ahead, however many names lead to it.
 
+import { defined } from '#base/assert'
 import type { Clock } from '#base/clock'
 import type { ExpectedWebhook } from '../attempt.ts'
 import type { PoolReport } from '../handshake-backlog.ts'
@@ -63,8 +64,6 @@ export class Connections {
   /** The idle connections, in the order in which they became idle. */
   private readonly idle = new Map<Connection, Origin>()
   private readonly handshakes = new HandshakeQueue()
-  /** The origins that have a handshake in that queue. */
-  private readonly queued = new Set<Origin>()
   private readonly changes: [origin: string, isWarm: boolean][] = []
   /** The addresses that each unused early connection counts against, and those counts. */
   private readonly earlyAddresses = new Map<Connection, readonly string[]>()
@@ -89,9 +88,7 @@ export class Connections {
   }
 
   takeReport(): PoolReport {
-    // Warm hosts are never held back, so they could keep cold ones out for ever if they counted.
-    let queuedCount = 0
-    for (const { keptCount } of this.queued) if (keptCount === 0) queuedCount += 1
+    const queuedCount = this.handshakes.coldCount
     return { queuedCount, hasQueuedLookups: this.lookupWaits > 0, changes: this.changes.splice(0) }
   }
 
@@ -160,10 +157,14 @@ export class Connections {
     if (queue?.includes(delivery)) queue.splice(queue.indexOf(delivery), 1)
   }
 
-  /** Returns whether the attempt's origin has as many connections as it may have. */
-  isAtLimit(delivery: Delivery): boolean {
-    const origin = this.origins.get(computePoolName(delivery))
-    return origin !== undefined && origin.connections.size >= this.limitOf(origin)
+  /** Says why a queued attempt has got no connection within `waitMs`. */
+  explainWait(delivery: Delivery, waitMs: number): string {
+    const origin = defined(this.origins.get(computePoolName(delivery)), 'the attempt is queued')
+    const others = origin.awaitedTurn === 'LOOKUP' ? 'name lookups' : 'TLS handshakes'
+    if (this.hasRoom(origin)) return `this node was busy with other ${others} for ${waitMs} ms`
+    const isDefault = delivery.attempt.connectionsMax === undefined
+    const limit = isDefault ? 'webhook.connectionsPerOrigin' : "the host's connection limit"
+    return `all connections to ${delivery.destination.place} were busy for ${waitMs} ms (${limit})`
   }
 
   /** Stops reusing all current connections. Attempts that are in flight continue. */
@@ -184,6 +185,10 @@ export class Connections {
 
   private limitOf(origin: Origin): number {
     return origin.ownLimit ?? this.perOriginMax
+  }
+
+  private hasRoom(origin: Origin): boolean {
+    return origin.connections.size < this.limitOf(origin)
   }
 
   /**
@@ -209,7 +214,7 @@ export class Connections {
       if (!this.mayCarry(origin, connection, next, nowMs)) {
         this.close(origin, connection)
         // If this attempt waited for a turn, it would close each connection that became free.
-        if (next.attempt.needsNewConnection) this.open(origin)
+        if (next.attempt.needsNewConnection && this.hasRoom(origin)) this.open(origin)
         continue
       }
       if (origin.isCheckingAddresses && connection.isAged(nowMs)) return
@@ -245,25 +250,19 @@ export class Connections {
       idle.responseCount === 1 &&
       next.queuedMs < idle.idleSinceMs &&
       nowMs - idle.idleSinceMs < closingMs &&
-      origin.connections.size < this.limitOf(origin)
+      this.hasRoom(origin)
     )
   }
 
   private reuse(origin: Origin, connection: Connection, next: Delivery, nowMs: number): void {
     origin.queue.shift()
-    const spare = origin.handshakes.length > origin.queue.length && origin.handshakes.pop()
-    if (spare) this.handshakes.cancel(spare)
-    if (spare) this.updateQueued(origin)
     this.releaseAddresses(connection)
     connection.send(next, nowMs)
   }
 
-  /** Opens connections for the waiting attempts, or queues their handshakes. */
+  /** Opens connections for the waiting attempts, or queues the next handshake. */
   private grow(origin: Origin, nowMs: number): void {
-    while (
-      origin.queue.length > origin.handshakes.length &&
-      origin.plannedCount < this.limitOf(origin)
-    ) {
+    while (origin.first && !origin.awaitedTurn && this.hasRoom(origin)) {
       if (this.prefersWaiting(origin, nowMs)) return this.revisit(origin)
       if (!origin.isSecure || this.handshakes.tryStart()) this.open(origin)
       else this.queueHandshake(origin)
@@ -272,15 +271,14 @@ export class Connections {
 
   /** Returns whether the origin's attempts had better share the connections that it has. */
   private prefersWaiting(origin: Origin, nowMs: number): boolean {
-    if (!origin.isSecure || origin.plannedCount === 0) return false
-    if (origin.plannedCount + 1 <= origin.allowance) return false
+    if (!origin.isSecure || origin.connections.size + 1 <= origin.allowance) return false
     // Attempts leave the queue in order, so one that may not wait ends the wait of those ahead.
     for (const one of origin.queue) {
       if (one.attempt.needsNewConnection) return false
       if (!this.options.policy.maySaveHandshake(one.attempt, nowMs)) return false
     }
     origin.raiseAllowanceIfSlow(nowMs)
-    return origin.plannedCount + 1 > origin.allowance
+    return origin.connections.size + 1 > origin.allowance
   }
 
   private revisit(origin: Origin): void {
@@ -296,27 +294,23 @@ export class Connections {
 
   // ---------------------------------------------------------------------- the life of a connection
 
-  /**
-   * Only an origin's oldest handshake stands in the queue, so origins take turns. Otherwise a few
-   * hosts that close every connection would keep all others from opening one.
-   */
   private queueHandshake(origin: Origin): void {
-    const handshake = (): boolean => {
-      origin.handshakes.shift()
-      this.updateQueued(origin)
-      if (origin.handshakes[0] !== undefined) this.handshakes.add(origin.handshakes[0])
-      const hasOpened = this.open(origin)
-      this.forgetIfUnused(origin)
-      return hasOpened
-    }
-    origin.handshakes.push(handshake)
-    if (origin.handshakes.length === 1) this.handshakes.add(handshake)
-    this.updateQueued(origin)
+    this.setAwaitedTurn(origin, 'HANDSHAKE')
+    this.handshakes.add(origin, () => this.takeTurn(origin))
   }
 
-  private updateQueued(origin: Origin): void {
-    if (origin.handshakes.length > 0) this.queued.add(origin)
-    else this.queued.delete(origin)
+  /** Returns whether the origin still needed the connection that it has waited to open. */
+  private takeTurn(origin: Origin): boolean {
+    this.setAwaitedTurn(origin, undefined)
+    const isNeeded = origin.first !== undefined && this.hasRoom(origin)
+    if (isNeeded) this.open(origin)
+    this.serve(origin)
+    return isNeeded
+  }
+
+  private setAwaitedTurn(origin: Origin, turn: Origin['awaitedTurn']): void {
+    this.lookupWaits += Number(turn === 'LOOKUP') - Number(origin.awaitedTurn === 'LOOKUP')
+    origin.awaitedTurn = turn
     this.options.onChange?.()
   }
 
@@ -326,31 +320,20 @@ export class Connections {
     this.options.onChange()
   }
 
-  /** Opens a connection for the first waiting attempt, and returns whether it did. */
-  private open(origin: Origin): boolean {
+  /** Opens a connection for the first waiting attempt, once its name can be looked up. */
+  private open(origin: Origin): void {
     const { clock, policy, resolve } = this.options
-    const { first } = origin
-    if (first === undefined || origin.connections.size >= this.limitOf(origin)) return false
-    const nowMs = clock.monotonicMs()
-    const mayAge = origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs)
-    origin.queue.shift()
-    const connection = this.addConnection(origin, mayAge, nowMs)
-    const send = (): void => {
-      if (first.isReported || connection.isClosed) this.replace(origin, connection)
-      else connection.send(first, clock.monotonicMs())
-    }
     // Behind thousands of new names, the wait for a lookup can outlast the timeout (REUSE-3).
     const turn = origin.hasHostName ? resolve?.awaitTurn?.(origin.destination.host) : undefined
-    first.hasQueuedForLookup = turn !== undefined
-    if (turn === undefined) send()
-    else void this.awaitLookup(turn).then(send)
-    return true
-  }
-
-  private async awaitLookup(turn: Promise<void>): Promise<void> {
-    if (++this.lookupWaits === 1) this.options.onChange?.()
-    await turn
-    if (--this.lookupWaits === 0) this.options.onChange?.()
+    if (turn !== undefined) {
+      if (origin.awaitedTurn !== undefined) return
+      void turn.then(() => this.takeTurn(origin))
+      return this.setAwaitedTurn(origin, 'LOOKUP')
+    }
+    const first = defined(origin.queue.shift(), 'a connection is opened for a waiting attempt')
+    const nowMs = clock.monotonicMs()
+    const mayAge = origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs)
+    this.addConnection(origin, mayAge, nowMs).send(first, nowMs)
   }
 
   /** Gives an origin one new connection in place of its idle ones. A failure is not reported. */
@@ -477,7 +460,7 @@ export class Connections {
   }
 
   private forgetIfUnused(origin: Origin): void {
-    if (origin.plannedCount > 0 || origin.first !== undefined) return
+    if (origin.connections.size > 0 || origin.first || origin.awaitedTurn) return
     // A late callback may hold an origin whose name belongs to a newer one by now.
     if (this.origins.get(origin.name) === origin) this.origins.delete(origin.name)
   }

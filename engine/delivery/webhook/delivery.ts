@@ -41,8 +41,8 @@ export const responseBytesMax = 1024 * 1024
 
 export interface DeliveryOwner {
   readonly clock: Clock
-  /** Returns whether the delivery's host may have no more connections. */
-  isAtLimit(delivery: Delivery): boolean
+  /** Says why the delivery has got no connection within `waitMs`. */
+  explainWait(delivery: Delivery, waitMs: number): string
   /** Called once, when the report is ready. */
   reported(delivery: Delivery): void
 }
@@ -100,7 +100,6 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   /** The OAuth server whose token the attempt is waiting for, or ''. */
   tokenHost = ''
   token = ''
-  hasQueuedForLookup = false
   private readonly headersSent: string[]
   private carrier: Carrier | undefined
   private startedAtMs: number
@@ -182,15 +181,8 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     if (this.stage === 'WAITING' && this.tokenHost !== '') {
       const why = `never sent: no token from ${this.tokenHost} within ${this.waitMs} ms`
       this.fail('FAILED_RETRYABLE', why, 'CONFIGURATION')
-    } else if (this.stage === 'WAITING' && this.hasQueuedForLookup) {
-      this.release(`this node was busy with other name lookups for ${this.waitMs} ms`)
-    } else if (this.stage === 'WAITING' && !this.owner.isAtLimit(this)) {
-      this.release(`this node was busy with other TLS handshakes for ${this.waitMs} ms`)
     } else if (this.stage === 'WAITING') {
-      const why = `all connections to ${place} were busy for ${this.waitMs} ms`
-      const isDefault = this.attempt.connectionsMax === undefined
-      const limit = isDefault ? 'webhook.connectionsPerOrigin' : "the host's connection limit"
-      this.release(`${why} (${limit})`)
+      this.release(this.owner.explainWait(this, this.waitMs))
     } else if (this.stage === 'CONNECTING') {
       const why = `never sent: no connection to ${place} within ${timeoutMs} ms`
       this.fail('FAILED_RETRYABLE', why, 'CONNECT')

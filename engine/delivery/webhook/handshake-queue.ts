@@ -5,6 +5,8 @@
 // pace follows the CPU. A limit on unfinished handshakes would let silent hosts block the others.
 // Larger steps would slow the open connections, which are served only between two of them.
 
+import type { Origin } from './origin.ts'
+
 export const handshakeLimits = {
   burst: 64,
   perTick: 4,
@@ -14,10 +16,14 @@ export const handshakeLimits = {
 } as const
 
 /** Opens a connection, or returns false if none is needed any more. */
-export type Handshake = () => boolean
+type Handshake = () => boolean
 
 export class HandshakeQueue {
-  readonly #waiting = new Set<Handshake>()
+  /**
+   * An origin stands here once, however many connections it needs, so origins take turns. Otherwise
+   * a few hosts that close every connection would keep all others from opening one.
+   */
+  readonly #waiting = new Map<Origin, Handshake>()
   readonly #early = new Set<Handshake>()
   /** The timer runs whenever tokens are missing. */
   #tokens: number = handshakeLimits.burst
@@ -32,12 +38,15 @@ export class HandshakeQueue {
   }
 
   /** Queues a handshake that `tryStart` has refused. */
-  add(handshake: Handshake): void {
-    this.#waiting.add(handshake)
+  add(origin: Origin, handshake: Handshake): void {
+    this.#waiting.set(origin, handshake)
   }
 
-  cancel(handshake: Handshake): void {
-    this.#waiting.delete(handshake)
+  /** Warm hosts are never held back, so they could keep cold ones out for ever if they counted. */
+  get coldCount(): number {
+    let count = 0
+    for (const { keptCount } of this.#waiting.keys()) if (keptCount === 0) count += 1
+    return count
   }
 
   /** Queues a handshake that no attempt needs yet. It starts only while no other one waits. */
@@ -63,10 +72,12 @@ export class HandshakeQueue {
   readonly #tick = (): void => {
     const { burst, perTick, tickMs } = handshakeLimits
     this.#tokens = Math.min(this.#tokens + perTick, burst)
-    for (const handshake of this.#waiting) {
+    for (const [origin, handshake] of this.#waiting) {
       if (this.#tokens === 0) break
-      this.#waiting.delete(handshake)
-      if (handshake()) this.#tokens -= 1
+      this.#waiting.delete(origin)
+      // The token is taken first, because the origin may go on to ask for another.
+      this.#tokens -= 1
+      if (!handshake()) this.#tokens += 1
     }
     if (this.#tokens < burst) setTimeout(this.#tick, tickMs).unref()
   }

@@ -6,7 +6,6 @@ import { AddressHistory } from './address-history.ts'
 import type { Connection } from './connection.ts'
 import type { Delivery } from './delivery.ts'
 import type { Destination } from './destination.ts'
-import type { Handshake } from './handshake-queue.ts'
 import { reuseLimits } from './reuse-policy.ts'
 
 export class Origin {
@@ -21,8 +20,8 @@ export class Origin {
    * quiet period.
    */
   readonly idle: Connection[] = []
-  /** The handshakes that wait for their turn, oldest first. */
-  readonly handshakes: Handshake[] = []
+  /** The turn that the origin's next connection waits for. It opens no other meanwhile. */
+  awaitedTurn: 'HANDSHAKE' | 'LOOKUP' | undefined
   ownLimit: number | undefined
   /** The number of connections that were kept for reuse. The origin is warm if it has any. */
   keptCount = 0
@@ -53,22 +52,16 @@ export class Origin {
     return this.queue[0]
   }
 
-  /** The connections that exist or wait for their handshake. */
-  get plannedCount(): number {
-    return this.connections.size + this.handshakes.length
-  }
-
   /** Returns whether the origin has no connections, or only aged ones. */
   lacksTrustedConnection(nowMs: number): boolean {
-    return this.plannedCount === this.idle.length && (this.idle.at(-1)?.isAged(nowMs) ?? true)
+    return this.connections.size === this.idle.length && (this.idle.at(-1)?.isAged(nowMs) ?? true)
   }
 
   /** Returns whether no attempt waits, and all connections have been idle since that time. */
   isUnusedSince(sinceMs: number): boolean {
     return (
       this.first === undefined &&
-      this.plannedCount === this.idle.length &&
-      this.idle.every(({ idleSinceMs }) => idleSinceMs <= sinceMs)
+      [...this.connections].every(({ idleSinceMs }) => idleSinceMs <= sinceMs)
     )
   }
 
@@ -78,13 +71,12 @@ export class Origin {
    */
   raiseAllowanceIfSlow(nowMs: number): void {
     const { patienceMs } = reuseLimits
-    // The wait for a handshake's turn says nothing about the host.
-    if (this.first === undefined || this.handshakes.length > 0) return
+    if (this.first === undefined) return
     if (nowMs - Math.max(this.first.queuedMs, this.grownMs) < patienceMs) return
     let { requestMs } = this
     for (const { sentMs } of this.connections) requestMs = Math.max(requestMs, nowMs - sentMs)
     const needed = Math.ceil((this.queue.length * requestMs) / patienceMs)
-    this.allowance = Math.max(this.allowance, this.plannedCount + Math.max(1, needed))
+    this.allowance = Math.max(this.allowance, this.connections.size + Math.max(1, needed))
     this.grownMs = nowMs
   }
 }

@@ -179,8 +179,8 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     })
   }
 
-  isAtLimit(delivery: Delivery): boolean {
-    return this.connections.isAtLimit(delivery)
+  explainWait(delivery: Delivery, waitMs: number): string {
+    return this.connections.explainWait(delivery, waitMs)
   }
 
   reported(delivery: Delivery): void {
