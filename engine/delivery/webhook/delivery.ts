@@ -28,6 +28,7 @@ import {
   classifyResponse,
   mayBeReadTimeout,
   mayHidePromise,
+  type Outcome,
   reportWithinMs,
   retryAfterMs,
   snoozeMs,
@@ -194,19 +195,14 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   }
 
   release(why: string): void {
-    this.fail('NOT_SENT', `never sent: ${why}`)
+    this.fail('NOT_SENT', `never sent: ${why}`, 'NONE')
   }
 
   stop(): void {
-    if (this.stage === 'ANSWERING') {
-      this.abortResponse()
-      return
-    }
-    const wasSent = this.stage === 'SENT'
-    const what = wasSent ? 'outcome unknown' : 'never sent'
-    const outcome = wasSent ? 'TIMED_OUT' : 'NOT_SENT'
-    this.fail(outcome, `${what}: cut off, since the node stops`, wasSent ? 'TIMEOUT' : 'NONE')
-    if (wasSent && this.report) this.report = { ...this.report, isInterrupted: true }
+    const why = 'cut off, since the node stops'
+    if (this.stage === 'ANSWERING') this.abortResponse()
+    else if (this.stage !== 'SENT') this.release(why)
+    else this.fail('TIMED_OUT', `outcome unknown: ${why}`, 'TIMEOUT', { isInterrupted: true })
   }
 
   cut(why: string): void {
@@ -215,9 +211,9 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   }
 
   /** Reports a failure without a response, and aborts the request. */
-  fail(outcome: AttemptReport['outcome'], error: string, kind: FailureKind = 'NONE'): void {
+  fail(outcome: Outcome, error: string, kind: FailureKind, more?: Partial<AttemptReport>): void {
     if (this.stage === 'REPORTED') return
-    this.finish(outcome, { error, kind, waitMs: 0 })
+    this.finish(outcome, kind, { error, ...more })
     this.controller?.abort(cutOff)
   }
 
@@ -305,7 +301,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     const isPrompt = this.owner.clock.monotonicMs() - this.sentMs <= staleWithinMs
     this.wasStale =
       this.wasLost && isPrompt && this.carrier?.history !== 'ACTIVE' && isConnectionClosed(error)
-    this.finish(failure.outcome, { ...failure, waitMs: 0 })
+    this.finish(failure.outcome, failure.kind, { error: failure.error })
   }
 
   private appendResponseBytes(chunk: Uint8Array, room: number): void {
@@ -330,16 +326,16 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     const outcome = this.wasLost ? 'FAILED_RETRYABLE' : classifyResponse(status, headers)
     const withinMs = reportWithinMs(status, headers)
     if (withinMs !== 0) this.finishAccepted(withinMs)
-    else if (outcome === 'SUCCEEDED') {
-      this.finish(outcome, { error: '', kind: 'NONE', waitMs: 0 })
-    } else {
+    else if (outcome === 'SUCCEEDED') this.finish(outcome, 'NONE')
+    else {
       // Read the requested delays even for a permanent failure, because a retry rule may make it
       // retryable.
       const nowMs = this.owner.clock.wallMs()
-      const waitMs = retryAfterMs(headers, nowMs)
-      const putOffMs = snoozeMs(headers, nowMs)
-      const error = describeErrorResponse(status, outcome, headers)
-      this.finish(outcome, { error, kind: 'HTTP_STATUS', waitMs, putOffMs })
+      this.finish(outcome, 'HTTP_STATUS', {
+        error: describeErrorResponse(status, outcome, headers),
+        retryAfterMs: retryAfterMs(headers, nowMs),
+        snoozeMs: snoozeMs(headers, nowMs),
+      })
     }
   }
 
@@ -350,47 +346,33 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
    */
   private finishAccepted(withinMs: number): void {
     if (this.headersSent.includes(reportTokenHeader)) {
-      this.finish('ACCEPTED', { error: '', kind: 'NONE', waitMs: 0, backoffMs: withinMs })
+      this.finish('ACCEPTED', 'NONE', { backoffMs: withinMs })
       return
     }
     const error =
       'outcome unknown: the receiver wants to report later, but was given no task-report-token ' +
       'to report by: this node has no secrets.keyFile'
-    this.finish('FAILED_PERMANENT', { error, kind: 'HTTP_STATUS', waitMs: 0 })
+    this.finish('FAILED_PERMANENT', 'HTTP_STATUS', { error })
   }
 
-  private finish(
-    outcome: AttemptReport['outcome'],
-    why: {
-      readonly error: string
-      readonly kind: FailureKind
-      readonly waitMs: number
-      readonly backoffMs?: number
-      readonly putOffMs?: number
-    },
-  ): void {
+  private finish(outcome: Outcome, kind: FailureKind, more?: Partial<AttemptReport>): void {
     assert(this.stage !== 'REPORTED', 'an attempt is reported once (DELIVERY-1)')
     this.stage = 'REPORTED'
     const endedAtMs = this.owner.clock.wallMs()
     const report: AttemptReport = {
       outcome,
       status: this.status,
-      error: why.error,
+      error: '',
       response: this.response,
       startedAtMs: this.startedAtMs,
       // The wall clock may have been set back meanwhile.
       endedAtMs: Math.max(endedAtMs, this.startedAtMs),
-      retryAfterMs: why.waitMs,
+      retryAfterMs: 0,
+      ...more,
     }
-    if (why.backoffMs !== undefined) {
-      this.report = { ...report, backoffMs: why.backoffMs }
-      this.owner.reported(this)
-      return
-    }
-    const isPlain = why.kind === 'NONE' && this.receivedBytes === 0 && !this.isCut
-    const whole = isPlain ? report : { ...report, details: this.buildDetails(why.kind) }
-    const { putOffMs: snoozeMs = 0 } = why
-    this.report = snoozeMs === 0 ? whole : { ...whole, snoozeMs }
+    const isPlain = kind === 'NONE' && this.receivedBytes === 0 && !this.isCut
+    const hasDetails = !isPlain && outcome !== 'ACCEPTED'
+    this.report = hasDetails ? { ...report, details: this.buildDetails(kind) } : report
     this.owner.reported(this)
   }
 }

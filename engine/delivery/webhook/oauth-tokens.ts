@@ -12,11 +12,11 @@ export type TokenAnswer =
   | { readonly token: string; readonly lifetimeMs: number }
   | { readonly error: string }
 
-type Callback = (answer: TokenAnswer) => void
-
 interface Cached {
-  readonly answer: TokenAnswer
-  readonly untilMs: number
+  readonly answer: Promise<TokenAnswer>
+  token?: string
+  /** It is Infinity while the request is in flight. */
+  untilMs: number
 }
 
 const fetchMsMax = 10_000
@@ -32,51 +32,38 @@ export class OauthTokens {
   private readonly clock: Clock
   private readonly connect: buildConnector.connector
   private readonly cached = new WeakMap<OauthClient, Cached>()
-  private readonly pending = new Map<OauthClient, Callback[]>()
 
   constructor(options: { readonly clock: Clock; readonly connect: buildConnector.connector }) {
     this.clock = options.clock
     this.connect = options.connect
   }
 
-  /** Gets a token for the client. Calls back synchronously if the result is cached. */
-  getToken(client: OauthClient, callback: Callback): void {
-    const cached = this.cached.get(client)
-    if (cached !== undefined && this.clock.monotonicMs() < cached.untilMs) {
-      callback(cached.answer)
-      return
-    }
-    const waiting = this.pending.get(client)
-    if (waiting !== undefined) {
-      waiting.push(callback)
-      return
-    }
-    this.pending.set(client, [callback])
-    fetchToken(client, this.connect).then(
-      (answer) => this.cacheAndNotify(client, answer),
-      (error: unknown) => this.cacheAndNotify(client, failure(client, messageOf(error))),
-    )
+  /** Never rejects. */
+  getToken(client: OauthClient): Promise<TokenAnswer> {
+    const known = this.cached.get(client)
+    if (known !== undefined && this.clock.monotonicMs() < known.untilMs) return known.answer
+    const answer = fetchToken(client, this.connect)
+      .catch((error: Error) => failure(client, error.message))
+      .then((found) => {
+        cached.untilMs = this.clock.monotonicMs() + computeKeptMs(found)
+        if ('token' in found) cached.token = found.token
+        return found
+      })
+    const cached: Cached = { answer, untilMs: Infinity }
+    this.cached.set(client, cached)
+    return answer
   }
 
   /** Evicts a token that a receiver refused, even if it has not expired. */
   forget(client: OauthClient, token: string): void {
-    const answer = this.cached.get(client)?.answer
-    if (answer !== undefined && 'token' in answer && answer.token === token) {
-      this.cached.delete(client)
-    }
+    if (this.cached.get(client)?.token === token) this.cached.delete(client)
   }
+}
 
-  private cacheAndNotify(client: OauthClient, answer: TokenAnswer): void {
-    // A short-lived token is used for half of its lifetime.
-    const keptMs =
-      'error' in answer
-        ? failureMs
-        : Math.max(answer.lifetimeMs - renewedBeforeMs, answer.lifetimeMs / 2)
-    this.cached.set(client, { answer, untilMs: this.clock.monotonicMs() + keptMs })
-    const waiting = this.pending.get(client) ?? []
-    this.pending.delete(client)
-    for (const callback of waiting) callback(answer)
-  }
+/** A short-lived token is used for half of its lifetime. */
+function computeKeptMs(answer: TokenAnswer): number {
+  if ('error' in answer) return failureMs
+  return Math.max(answer.lifetimeMs - renewedBeforeMs, answer.lifetimeMs / 2)
 }
 
 /** Asks for a new token. Rejects if the server cannot be reached. */
@@ -155,8 +142,4 @@ function parseResponse(client: OauthClient, status: number, text: string): Token
 function failure({ tokenUrl }: OauthClient, why: string): TokenAnswer {
   const error = `no token from ${URL.parse(tokenUrl)?.host ?? 'its server'}: ${why}`
   return { error }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

@@ -55,7 +55,7 @@ export function buildWebhookHeaders(
 ): string[] | string {
   const { taskId, renewedKey: idempotencyKey = taskId, webhook } = attempt
   const id = toMessageId(idempotencyKey)
-  const timestamp = formatUnixSeconds(wallMs)
+  const timestamp = `${Math.floor(wallMs / 1_000)}`
   const headers = [
     'user-agent',
     userAgent,
@@ -118,19 +118,7 @@ function addUserHeaders(
   return headers
 }
 
-// Attempts in a burst share their second and their due time, so the last text is cached.
-let lastSecond = -1
-let lastSecondText = ''
-
-function formatUnixSeconds(ms: number): string {
-  const second = Math.floor(ms / 1_000)
-  if (second !== lastSecond) {
-    lastSecond = second
-    lastSecondText = `${second}`
-  }
-  return lastSecondText
-}
-
+// Attempts in a burst share their due time, so the last text is cached.
 let lastInstantMs = Number.NaN
 let lastInstantText = ''
 

@@ -129,9 +129,8 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
 
   start(attempt: WebhookAttempt, done: Done): RunningAttempt {
     const request = this.prepare(attempt)
-    const { oauth } = request
-    if (oauth === undefined) return this.send(request, attempt, done)
-    return this.sendWithToken(attempt, oauth, done)
+    if (request.oauth === undefined) return this.send(request, attempt, done)
+    return this.sendWithToken(request, attempt, done)
   }
 
   /**
@@ -139,10 +138,14 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
    * token can be revoked before it expires. Both requests share one attempt's time, because the
    * lease lasts no longer.
    */
-  private sendWithToken(attempt: WebhookAttempt, oauth: OauthClient, done: Done): RunningAttempt {
+  private sendWithToken(
+    first: PreparedRequest,
+    attempt: WebhookAttempt,
+    done: Done,
+  ): RunningAttempt {
     const endMs = this.clock.monotonicMs() + attempt.timeoutMs + connectionWaitMsMax
-    let running = this.send(this.prepare(attempt), attempt, (report) => {
-      if (report.status === 401) this.tokens.forget(oauth, running.token)
+    let running = this.send(first, attempt, (report) => {
+      if (report.status === 401 && first.oauth) this.tokens.forget(first.oauth, running.token)
       // Use half of the remaining time, because the request may wait as long for a connection as
       // for the response.
       const timeoutMs = Math.floor((endMs - this.clock.monotonicMs()) / 2)
@@ -161,22 +164,19 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     if (!this.underWay.enter(delivery)) return delivery
     if (refusal !== undefined) {
       delivery.fail(refusal.outcome, `never sent: ${refusal.error}`, 'CONFIGURATION')
-    } else if (oauth !== undefined) this.awaitToken(delivery, oauth)
+    } else if (oauth !== undefined) void this.awaitToken(delivery, oauth)
     else this.connections.submit(delivery)
     return delivery
   }
 
-  private awaitToken(delivery: Delivery, client: OauthClient): void {
+  private async awaitToken(delivery: Delivery, client: OauthClient): Promise<void> {
     delivery.tokenHost = URL.parse(client.tokenUrl)?.host ?? client.tokenUrl
-    this.tokens.getToken(client, (answer) => {
-      if (delivery.isReported) return
-      if ('error' in answer) {
-        delivery.fail('FAILED_RETRYABLE', `never sent: ${answer.error}`, 'CONFIGURATION')
-        return
-      }
-      delivery.authorize(answer.token)
-      this.connections.submit(delivery)
-    })
+    const answer = await this.tokens.getToken(client)
+    if (delivery.isReported) return
+    if ('error' in answer)
+      return delivery.fail('FAILED_RETRYABLE', `never sent: ${answer.error}`, 'CONFIGURATION')
+    delivery.authorize(answer.token)
+    this.connections.submit(delivery)
   }
 
   explainWait(delivery: Delivery, waitMs: number): string {
