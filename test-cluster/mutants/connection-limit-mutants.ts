@@ -55,8 +55,8 @@ export const connectionLimitMutants: readonly Mutant[] = [
     id: 'pool-keeps-idle-excess',
     rule: 'DELIVERY-3',
     file: 'engine/delivery/webhook/connections.ts',
-    find: 'origin.idle.slice(0, excess)',
-    replace: '[]',
+    find: ' || this.roomOf(origin) < 0',
+    replace: '',
     effect: 'idle connections carry requests beyond a lowered limit',
   },
   {

@@ -55,7 +55,7 @@ export const deliveryMutants: readonly Mutant[] = [
     id: 'stale-retry-reuses-connection',
     rule: 'REUSE-5',
     file: 'engine/delivery/webhook/connections.ts',
-    find: 'if (attempt.needsNewConnection) return false',
+    find: 'attempt.needsNewConnection || ',
     replace: '',
     effect: 'a request that crashes its receiver uses up its attempts at once',
   },

@@ -28,11 +28,10 @@ interface Options {
 }
 
 export class Connection implements Carrier {
+  readonly mayAge: boolean
   isRetired = false
   isClosed = false
   history: Carrier['history'] = 'ACTIVE'
-  /** Whether the connection was aged when it got its last attempt. */
-  wasAged = false
   /** The number of responses on the current socket. */
   responseCount = 0
   /** When the connection became idle, or Infinity while it is busy. */
@@ -45,11 +44,11 @@ export class Connection implements Carrier {
   #early: EarlySocket | undefined
   #delivery: Delivery | undefined
   #hasAnnouncedTimeout = false
-  #isProbing = false
 
   constructor(options: Options) {
     const { destination, mayAge } = options
     this.#options = options
+    this.mayAge = mayAge
     this.#client = new Client(destination.origin, {
       // undici connects again if it finds the socket closed before it has written the request.
       connect: (target, callback) => {
@@ -76,7 +75,6 @@ export class Connection implements Carrier {
     connect(target, (...result) => {
       this.#socket = result[1] ?? undefined
       this.responseCount = 0
-      this.wasAged = false
       this.history = 'ACTIVE'
       callback(...result)
     })
@@ -103,10 +101,6 @@ export class Connection implements Carrier {
     return this.#socket?.remoteAddress
   }
 
-  get mayAge(): boolean {
-    return this.#options.mayAge
-  }
-
   /** When the current attempt's request was written, or Infinity if there is none. */
   get sentMs(): number {
     return this.#delivery?.sentMs ?? Infinity
@@ -122,12 +116,11 @@ export class Connection implements Carrier {
     assert(this.#delivery === undefined, 'a connection has one attempt at a time')
     assert(!this.isClosed, 'a closed connection carries nothing (DELIVERY-5)')
     this.#delivery = delivery
-    this.wasAged = this.isAged(nowMs)
     if (this.#early !== undefined) this.history = 'EARLY'
+    else if (this.isAged(nowMs)) this.history = 'AGED'
     else this.history = this.idleSinceMs === Infinity ? 'ACTIVE' : 'IDLE'
     // With frequent probes, a short outage of the network would break off a long request.
-    if (this.#isProbing) this.#socket?.setKeepAlive(true, probeAfterMs)
-    this.#isProbing = false
+    if (this.mayAge && this.history !== 'ACTIVE') this.#socket?.setKeepAlive(true, probeAfterMs)
     this.idleSinceMs = Infinity
     delivery.connecting(this, nowMs)
     this.#client.dispatch(delivery.request, delivery)
@@ -144,8 +137,7 @@ export class Connection implements Carrier {
     this.idleSinceMs = nowMs
     this.wasKept = true
     this.#hasAnnouncedTimeout = hasAnnouncedTimeout
-    this.#isProbing = this.#options.mayAge && !this.#hasAnnouncedTimeout
-    if (this.#isProbing) this.#socket?.setKeepAlive(true, idleProbeMs)
+    if (this.mayAge && !hasAnnouncedTimeout) this.#socket?.setKeepAlive(true, idleProbeMs)
   }
 
   close(): void {

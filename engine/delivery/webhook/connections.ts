@@ -68,7 +68,6 @@ export class Connections {
   /** The addresses that each unused early connection counts against, and those counts. */
   private readonly earlyAddresses = new Map<Connection, readonly string[]>()
   private readonly earlyCounts = new Map<string, number>()
-  private readonly toRevisit = new Set<Origin>()
   private openCount = 0
   private lookupWaits = 0
   private isStopped = false
@@ -111,7 +110,7 @@ export class Connections {
     delivery.queuedMs = nowMs
     origin.queue.push(delivery)
     if (origin.queue.length > origin.idle.length) origin.allowance += 1 / reuseLimits.waitsMax
-    this.resize(origin, delivery.attempt.connectionsMax)
+    origin.ownLimit = delivery.attempt.connectionsMax
     this.serve(origin, nowMs)
   }
 
@@ -161,7 +160,7 @@ export class Connections {
   explainWait(delivery: Delivery, waitMs: number): string {
     const origin = defined(this.origins.get(computePoolName(delivery)), 'the attempt is queued')
     const others = origin.awaitedTurn === 'LOOKUP' ? 'name lookups' : 'TLS handshakes'
-    if (this.hasRoom(origin)) return `this node was busy with other ${others} for ${waitMs} ms`
+    if (this.roomOf(origin) > 0) return `this node was busy with other ${others} for ${waitMs} ms`
     const isDefault = delivery.attempt.connectionsMax === undefined
     const limit = isDefault ? 'webhook.connectionsPerOrigin' : "the host's connection limit"
     return `all connections to ${delivery.destination.place} were busy for ${waitMs} ms (${limit})`
@@ -183,23 +182,12 @@ export class Connections {
     }
   }
 
-  private limitOf(origin: Origin): number {
-    return origin.ownLimit ?? this.perOriginMax
-  }
-
-  private hasRoom(origin: Origin): boolean {
-    return origin.connections.size < this.limitOf(origin)
-  }
-
   /**
-   * Applies a changed limit to an origin. If it was lowered, idle connections close now and busy
-   * ones when their attempts end.
+   * Returns how many more connections the origin may have. It is negative after a limit was
+   * lowered, and connections are then closed instead of reused.
    */
-  private resize(origin: Origin, ownLimit: number | undefined): void {
-    if (ownLimit === origin.ownLimit) return
-    origin.ownLimit = ownLimit
-    const excess = Math.max(0, origin.connections.size - this.limitOf(origin))
-    for (const connection of origin.idle.slice(0, excess)) this.close(origin, connection)
+  private roomOf(origin: Origin): number {
+    return (origin.ownLimit ?? this.perOriginMax) - origin.connections.size
   }
 
   // ------------------------------------------------------------------------------ waiting attempts
@@ -214,7 +202,7 @@ export class Connections {
       if (!this.mayCarry(origin, connection, next, nowMs)) {
         this.close(origin, connection)
         // If this attempt waited for a turn, it would close each connection that became free.
-        if (next.attempt.needsNewConnection && this.hasRoom(origin)) this.open(origin)
+        if (next.attempt.needsNewConnection && this.roomOf(origin) > 0) this.open(origin)
         continue
       }
       if (origin.isCheckingAddresses && connection.isAged(nowMs)) return
@@ -236,7 +224,7 @@ export class Connections {
     nowMs: number,
   ): boolean {
     const { policy } = this.options
-    if (attempt.needsNewConnection) return false
+    if (attempt.needsNewConnection || this.roomOf(origin) < 0) return false
     if (idle.isAged(nowMs)) return idle.mayAge && policy.allowsAged(origin.name, attempt, nowMs)
     return policy.allowsIdle(attempt, nowMs - idle.idleSinceMs, nowMs)
   }
@@ -250,7 +238,7 @@ export class Connections {
       idle.responseCount === 1 &&
       next.queuedMs < idle.idleSinceMs &&
       nowMs - idle.idleSinceMs < closingMs &&
-      this.hasRoom(origin)
+      this.roomOf(origin) > 0
     )
   }
 
@@ -262,7 +250,7 @@ export class Connections {
 
   /** Opens connections for the waiting attempts, or queues the next handshake. */
   private grow(origin: Origin, nowMs: number): void {
-    while (origin.first && !origin.awaitedTurn && this.hasRoom(origin)) {
+    while (origin.first && !origin.awaitedTurn && this.roomOf(origin) > 0) {
       if (this.prefersWaiting(origin, nowMs)) return this.revisit(origin)
       if (!origin.isSecure || this.handshakes.tryStart()) this.open(origin)
       else this.queueHandshake(origin)
@@ -282,14 +270,10 @@ export class Connections {
   }
 
   private revisit(origin: Origin): void {
-    if (this.toRevisit.size === 0) setTimeout(this.serveAgain, revisitMs).unref()
-    this.toRevisit.add(origin)
-  }
-
-  private readonly serveAgain = (): void => {
-    const origins = [...this.toRevisit]
-    this.toRevisit.clear()
-    for (const origin of origins) this.serve(origin)
+    origin.revisit ??= setTimeout(() => {
+      origin.revisit = undefined
+      this.serve(origin)
+    }, revisitMs).unref()
   }
 
   // ---------------------------------------------------------------------- the life of a connection
@@ -302,7 +286,7 @@ export class Connections {
   /** Returns whether the origin still needed the connection that it has waited to open. */
   private takeTurn(origin: Origin): boolean {
     this.setAwaitedTurn(origin, undefined)
-    const isNeeded = origin.first !== undefined && this.hasRoom(origin)
+    const isNeeded = origin.first !== undefined && this.roomOf(origin) > 0
     if (isNeeded) this.open(origin)
     this.serve(origin)
     return isNeeded
@@ -381,12 +365,13 @@ export class Connections {
   private settle(origin: Origin, connection: Connection, ended: Delivery, clean: boolean): void {
     const { clock, policy } = this.options
     const nowMs = clock.monotonicMs()
-    if (connection.wasAged && ended.wasLost) policy.recordAgedLoss(origin.name, nowMs)
+    const wasAged = connection.history === 'EARLY' || connection.history === 'AGED'
+    if (wasAged && ended.wasLost) policy.recordAgedLoss(origin.name, nowMs)
     // The host's other idle connections were probably dropped too, and each would cost an attempt.
     if (ended.wasStale) for (const idle of origin.idle.slice()) this.close(origin, idle)
     if (clean) origin.requestMs = nowMs - ended.sentMs
     const { first } = origin
-    const isExcess = origin.connections.size > this.limitOf(origin)
+    const isExcess = this.roomOf(origin) < 0
     if (!clean || ended.announcesClose || connection.isClosed || connection.isRetired || isExcess) {
       // Defer this, so that the client is not destroyed from inside its own callback and repeated
       // failures do not recurse.
@@ -432,9 +417,9 @@ export class Connections {
     resolve(origin.destination.host, (error, addresses) => {
       origin.isCheckingAddresses = false
       // A failure of DNS must not end a working connection, but a deleted name has no addresses.
-      const isAnswered = error === null || error.code === 'ENOTFOUND'
-      if (isAnswered) origin.addresses.record(addresses, nowMs)
-      for (const connection of isAnswered ? origin.connections : []) {
+      if (error !== null && error.code !== 'ENOTFOUND') return this.serve(origin)
+      origin.addresses.record(addresses, nowMs)
+      for (const connection of origin.connections) {
         const { remoteAddress } = connection
         if (remoteAddress && !origin.addresses.isCurrent(remoteAddress))
           this.retireOne(origin, connection)

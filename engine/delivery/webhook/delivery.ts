@@ -50,8 +50,8 @@ export interface DeliveryOwner {
 
 /** The connection that carries a delivery's request. */
 export interface Carrier {
-  /** Whether the socket was opened ahead, or was idle after a response, before this request. */
-  readonly history: 'EARLY' | 'IDLE' | 'ACTIVE'
+  /** Whether the socket was opened ahead, was aged, or was briefly idle before this request. */
+  readonly history: 'EARLY' | 'AGED' | 'IDLE' | 'ACTIVE'
   /**
    * Called once when the request has ended, which may be long after the report. `clean` says
    * whether the connection can be reused.

@@ -22,6 +22,8 @@ export class Origin {
   readonly idle: Connection[] = []
   /** The turn that the origin's next connection waits for. It opens no other meanwhile. */
   awaitedTurn: 'HANDSHAKE' | 'LOOKUP' | undefined
+  /** Serves the origin again while its attempts wait for time to pass. */
+  revisit: NodeJS.Timeout | undefined
   ownLimit: number | undefined
   /** The number of connections that were kept for reuse. The origin is warm if it has any. */
   keptCount = 0

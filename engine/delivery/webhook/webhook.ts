@@ -115,8 +115,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     const isNarrower = this.allowNetworks.some((network) => !allowNetworks.includes(network))
     this.allowNetworks = allowNetworks
     this.underWay.max = concurrency
-    if (isNarrower || connectionsPerOrigin < this.connections.perOriginMax)
-      this.connections.retire()
+    if (isNarrower) this.connections.retire()
     this.connections.perOriginMax = connectionsPerOrigin
   }
 
