@@ -170,7 +170,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
   assert.deepEqual(keys, [...new Set(keys)], 'nothing arrives twice')
   const steady = hosts.sockets.filter(({ host }) => kindOf(host) === 'steady')
   if (isCrowded) assert.equal(steady.length, 1, 'a healthy host keeps its connection (REUSE-2)')
-  assert.equal(executor.connectionCount, 0)
+  assert.equal(executor.connections.count, 0)
 }
 
 for (const seed of listSeeds(4))

@@ -91,7 +91,7 @@ test('what is reported is what happened, and exactly once', async (t) => {
 
   assert.equal(reports.size, attemptCount)
   assert.equal(executor.inFlight, 0)
-  assert.equal(executor.connectionCount, 0)
+  assert.equal(executor.connections.count, 0)
   let unsent = 0
   for (const [taskId, [report, second]] of reports) {
     assert.ok(report !== undefined)

@@ -232,7 +232,7 @@ test('cold hosts leave the last slots to warm ones while lookups queue (REUSE-11
   const { port } = await rawServer(t, (socket) => socket.write('HTTP/1.1 204 No Content\r\n\r\n'))
   let freeShare = 0.2
   const backlog = new HandshakeBacklog(() => freeShare)
-  const onPoolChange = (): void => backlog.applyReport(executor.takePoolReport(), 0)
+  const onPoolChange = (): void => backlog.applyReport(executor.connections.takeReport(), 0)
   const executor = testExecutor(t, { resolve, onPoolChange })
   const warm = `http://warm.test:${port}`
   const cold = ['http://cold.test', 'https://cold.test']

@@ -113,12 +113,12 @@ test('a slow host gets its connections after a second, and a busy one earns them
   scene.answer = () => {}
   void send(5)
   await until(() => scene.requests.length === 1)
-  assert.equal(executor.connectionCount, 1)
+  assert.equal(executor.connections.count, 1)
   scene.nowMs += reuseLimits.patienceMs
   await until(() => scene.requests.length === 5)
   const busy = await setUp(t)
   void busy.send(6 * reuseLimits.waitsMax)
-  assert.equal(busy.executor.connectionCount, 1 + 6)
+  assert.equal(busy.executor.connections.count, 1 + 6)
 })
 
 test('an attempt that cannot be repeated avoids idle connections on a crowded node (REUSE-1)', async (t) => {
@@ -144,7 +144,7 @@ test('only an idle connection that closes at once is stale, and its like are clo
     const webhook = { body: new Uint8Array(0) }
     const ended = await report(executor, buildAttempt(url, { needsNewConnection, webhook }))
     assert.deepEqual([ended.outcome, ended.details?.errorType], ['BROKEN_OFF', errorType])
-    await until(() => executor.connectionCount === openCount)
+    await until(() => executor.connections.count === openCount)
   }
 })
 
@@ -187,7 +187,7 @@ test('a receiver that gives up on an early connection costs no attempt', async (
   const { executor, send, accepted, connectAhead } = await setUp(t)
   const socket = await connectAhead()
   socket.write('HTTP/1.1 408 Timeout\r\ncontent-length: 0\r\n\r\n')
-  await until(() => executor.connectionCount === 0)
+  await until(() => executor.connections.count === 0)
   assert.deepEqual([await send(), accepted()], ['ok', 2])
 })
 
@@ -211,7 +211,7 @@ test('a connection that would expire before the next peak is replaced ahead of i
   scene.nowMs += 50_000
   executor.connectAhead([{ ...buildAttempt(url, { isRepeatable: true }), dueInMs: 10_000 }])
   await until(() => scene.sockets.length === 2)
-  assert.deepEqual([await send(), accepted(), executor.connectionCount], ['ok', 2, 1])
+  assert.deepEqual([await send(), accepted(), executor.connections.count], ['ok', 2, 1])
 })
 
 test('connecting ahead keeps to the budget, and to a few for each address (DELIVERY-4, REUSE-10)', async (t) => {
@@ -222,7 +222,7 @@ test('connecting ahead keeps to the budget, and to a few for each address (DELIV
     const expected = pools.map((pool) => buildAttempt(url, { ...pool, isRepeatable: true }))
     executor.connectAhead(expected)
     await until(() => scene.sockets.length >= limit)
-    assert.equal(executor.connectionCount, limit)
+    assert.equal(executor.connections.count, limit)
     if (limit === idleConnectionsMax) continue
     await send(1, pools[0])
     // The connection that was used has given up its place. The last lookup shows the queue's end.
@@ -231,7 +231,7 @@ test('connecting ahead keeps to the budget, and to a few for each address (DELIV
       buildAttempt(url.replace('receiver', 'last'), { isRepeatable: true }),
     ])
     await until(() => scene.lastLookup === 'last.example')
-    assert.equal(executor.connectionCount, limit + 1)
+    assert.equal(executor.connections.count, limit + 1)
   }
 })
 
@@ -255,7 +255,7 @@ test('a loss on an aged connection is reported as unknown, and changes the polic
   scene.muted = [...scene.requests]
   scene.nowMs += 7_000
   assert.match(await send(), /^TIMED_OUT outcome unknown/)
-  await until(() => executor.connectionCount === 0)
+  await until(() => executor.connections.count === 0)
   assert.equal(await send(), 'ok')
   scene.muted = [...scene.requests]
   scene.nowMs += 7_000
@@ -326,7 +326,7 @@ test('an attempt that may not wait is not held up behind one that may', async (t
     scene.answer = () => {}
     void send(2)
     void send(1, hurried)
-    assert.equal(executor.connectionCount, 3)
+    assert.equal(executor.connections.count, 3)
   }
 })
 
@@ -336,12 +336,12 @@ test('waiting for a handshake costs neither the timeout nor the attempt (REUSE-3
   for (let n = 0; n < handshakeLimits.burst + 80 * handshakeLimits.perTick; n++) {
     void report(executor, buildAttempt(`https://silent-${n}.example/`))
   }
-  assert.equal(executor.connectionCount, handshakeLimits.burst)
+  assert.equal(executor.connections.count, handshakeLimits.burst)
   const hurried = send(1, { timeoutMs: 500 })
   const patient = send(1, { timeoutMs: 1_000 })
   scene.nowMs = 900
   assert.match(await hurried, /^NOT_SENT never sent: this node was busy with other TLS handshakes/)
-  await until(() => executor.connectionCount === executor.inFlight)
+  await until(() => executor.connections.count === executor.inFlight)
   const witness = report(executor, buildAttempt('http://silent.example/', { timeoutMs: 500 }))
   scene.nowMs = 1_899
   await witness
@@ -354,7 +354,7 @@ test('hosts take turns at handshakes, however many one of them needs', async (t)
   let openBefore = 0
   const { executor, send } = await setUp(t, {
     resolve: (name) => {
-      if (name === 'other.example') openBefore = executor.connectionCount
+      if (name === 'other.example') openBefore = executor.connections.count
     },
   })
   void send(handshakeLimits.burst + 50, { connectionsMax: 1_000, isRepeatable: false })

@@ -67,7 +67,7 @@ test('a line before an origin that refuses all fails, one connection each', asyn
   )
   assert.ok(reports.every((one) => /^never sent: .*ECONNREFUSED/.test(one.error)))
   assert.equal(executor.inFlight, 0)
-  assert.equal(executor.originCount, 0)
+  assert.equal(executor.connections.originCount, 0)
 })
 
 // If this broke, what was perhaps done would be reported as not sent, or as done.
@@ -322,7 +322,7 @@ test('stop waits for what ends in time, cuts off the rest, and starts nothing mo
   ])
   assert.equal(executor.inFlight, 0)
   await server.quiet()
-  assert.equal(executor.connectionCount, 0)
+  assert.equal(executor.connections.count, 0)
 })
 
 // If this broke, a request would be sent that was reported as never sent: a duplicate (DELIVERY-2).
@@ -342,7 +342,7 @@ test('a connection that comes after the deadline carries nothing', async (t) => 
   const url = `http://late.example:${server.port}/`
   const got = await report(executor, buildAttempt(url, { timeoutMs: 60 }))
   assert.match(got.error, /^never sent: no connection/)
-  assert.equal(executor.connectionCount, 1, 'its connection still counts (DELIVERY-3)')
+  assert.equal(executor.connections.count, 1, 'its connection still counts (DELIVERY-3)')
   const next = report(executor, buildAttempt(url, { taskId: 'next' }))
   answer()
   assert.equal((await next).outcome, 'SUCCEEDED')
@@ -360,7 +360,7 @@ test('stop gives up connections that are being opened', async (t) => {
   await executor.stop(0)
   assert.match((await reported).error, /^never sent: cut off, since the node stops/)
   await server.quiet()
-  assert.equal(executor.connectionCount, 0)
+  assert.equal(executor.connections.count, 0)
 })
 
 // If this broke, stopping with nothing to do would take its whole grace.

@@ -141,7 +141,7 @@ function emitReports(isStopped: boolean): void {
   reports = []
   const message: FromThread = {
     reports: packed,
-    pool: executor.takePoolReport(),
+    pool: executor.connections.takeReport(),
     lastRun,
     isStopped,
   }

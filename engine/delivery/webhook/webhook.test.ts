@@ -237,7 +237,7 @@ test('connections are used again, and never more than allowed to an origin', asy
   assert.ok(reports.every((one) => one.outcome === 'SUCCEEDED'))
   assert.equal(server.accepted(), 4)
   assert.ok(most <= 4, `${most}`)
-  assert.equal(executor.connectionCount, 4)
+  assert.equal(executor.connections.count, 4)
 })
 
 // If this broke, a million receivers would leave a million sockets (DELIVERY-4).
@@ -256,8 +256,8 @@ test('idle connections are bounded over all origins; the oldest is closed', asyn
     assert.equal(outcome, 'SUCCEEDED')
   }
   await Promise.resolve()
-  assert.equal(executor.connectionCount, 2)
-  assert.equal(executor.originCount, 2)
+  assert.equal(executor.connections.count, 2)
+  assert.equal(executor.connections.originCount, 2)
   await report(executor, buildAttempt(`http://host-9.example:${port}/`))
   assert.equal(server.accepted(), 10, 'the youngest is still there')
   await report(executor, buildAttempt(`http://host-0.example:${port}/`))
@@ -276,5 +276,5 @@ test('a connection that the receiver closes is forgotten', async (t) => {
     Array.from({ length: 20 }, () => report(executor, buildAttempt(server.url))),
   )
   assert.ok(reports.every((one) => one.outcome === 'SUCCEEDED'))
-  await until(() => executor.originCount === 0 && executor.connectionCount === 0)
+  await until(() => executor.connections.originCount === 0 && executor.connections.count === 0)
 })

@@ -10,7 +10,6 @@ import type {
   WebhookAttempt,
   WebhookLimits,
 } from '../attempt.ts'
-import type { PoolReport } from '../handshake-backlog.ts'
 import { InFlightAttempts } from '../in-flight.ts'
 import { createMachineResolver, createResolver, type Resolve } from '../names/resolver.ts'
 import { Connections } from './connections.ts'
@@ -37,7 +36,7 @@ export interface WebhookExecutorOptions extends WebhookLimits, PreparerOptions {
   /** CA certificates in PEM that replace the system's. */
   readonly certificateAuthority?: string
   readonly route?: Route
-  /** Called when `takePoolReport` has news. */
+  /** Called when `connections.takeReport` has news. */
   readonly onPoolChange?: () => void
 }
 
@@ -49,7 +48,7 @@ const retryTimeoutMsMin = 100
 
 export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner {
   readonly clock: Clock
-  private readonly connections: Connections
+  readonly connections: Connections
   private readonly prepare: Prepare
   private readonly secrets: PreparerOptions['secrets']
   private readonly tokens: OauthTokens
@@ -95,18 +94,6 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
 
   get room(): number {
     return this.underWay.room
-  }
-
-  takePoolReport(): PoolReport {
-    return this.connections.takeReport()
-  }
-
-  get connectionCount(): number {
-    return this.connections.count
-  }
-
-  get originCount(): number {
-    return this.connections.originCount
   }
 
   configure({ concurrency, connectionsPerOrigin, allowNetworks }: WebhookLimits): void {
