@@ -29,7 +29,8 @@ export class LookupQueue {
 
   /**
    * A place is free for a rank while fewer than its `runningMax` lookups run, of any rank.
-   * A rank that runs fewer than `runningMin` also takes a place that is free for a better one.
+   * A rank that runs fewer than `runningMin` goes first, and may take any free place except those
+   * that are kept for promising names.
    */
   constructor(runningMax: Readonly<Record<Rank, number>>, runningMin: number = 0) {
     this.#runningMax = runningMax
@@ -71,8 +72,11 @@ export class LookupQueue {
   #chooseRank(): Rank | undefined {
     const contenders = ranks.filter((rank) => this.#waiting[rank].length > 0)
     const [best] = contenders
-    if (best === undefined || this.#runningCount >= this.#runningMax[best]) return undefined
-    return contenders.find((rank) => this.#runningByRank[rank] < this.#runningMin) ?? best
+    if (best === undefined || this.#runningCount >= this.#runningMax.PROMISING) return undefined
+    const starved = contenders.find((rank) => this.#runningByRank[rank] < this.#runningMin)
+    const doubtfulCount = this.#runningCount - this.#runningByRank.PROMISING
+    if (starved !== undefined && doubtfulCount < this.#runningMax.UNKNOWN) return starved
+    return this.#runningCount < this.#runningMax[best] ? best : undefined
   }
 
   /** Returns the index of a waiter whose domain has the fewest lookups running. */

@@ -65,7 +65,7 @@ export const lookupLimits = {
    */
   searchesMax: { PROMISING: 70, UNKNOWN: 64, FAILING: 48 },
   /**
-   * Each rank gets this many places, even while a better one waits. Thousands of busy hosts with
+   * Each rank gets this many places, even while better ones run or wait. Thousands of busy hosts with
    * short-lived records can need refreshes without end, and no other name would get a turn.
    */
   searchesMin: 8,

@@ -200,6 +200,24 @@ for (const history of ['is new', 'has failed']) {
     assert.deepEqual([wasQueued, isStillQueued], [true, false])
   })
 
+  test(`a name that ${history} takes a free place although many refreshes run`, async (t) => {
+    let knownReply: NameReply = { addresses: ['192.0.2.1'], ttl: 1 }
+    const { ask, pass, resolver } = await setUp(t, (name) =>
+      name.startsWith('known') ? knownReply : 'SERVFAIL',
+    )
+    const length = lookupLimits.searchesMax.PROMISING - 1
+    const known = Array.from({ length }, (_, n) => `known${n}.test`)
+    await Promise.all(known.map(ask))
+    if (history === 'has failed') await ask('shop.test')
+    await setImmediate()
+    pass(resolverLimits.ttlMsMax)
+    knownReply = 'NXDOMAIN'
+    const lookups = [...known, 'shop.test'].map(ask)
+    const isQueued = resolver.awaitTurn?.('shop.test') !== undefined
+    await Promise.all(lookups)
+    assert.equal(isQueued, false)
+  })
+
   test(`the wait for a lookup costs no attempt if the name ${history} (REUSE-3)`, async (t) => {
     let reply: NameReply = 'SERVFAIL'
     const { ask, pass, resolve } = await setUp(t, (name) =>
