@@ -18,6 +18,7 @@ import {
   explainWaitReason,
   findWaitReason,
   type WaitSources,
+  waitsForHandshake,
   waitsForMemory,
 } from './reports/wait-reason.ts'
 import type {
@@ -144,6 +145,7 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
         : {}),
       ...(request.explains === true && {
         lackMemory: tasks.map((task) => task !== undefined && waitsForMemory(due, task)),
+        awaitHandshakes: tasks.map((task) => task !== undefined && waitsForHandshake(due, task)),
       }),
     }
   }

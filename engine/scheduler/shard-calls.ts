@@ -103,6 +103,8 @@ export interface WriteAnswer {
   readonly holds?: readonly (WaitReason | undefined)[]
   /** Whether each task waits for memory. Older nodes would not understand it as a reason. */
   readonly lackMemory?: readonly boolean[]
+  /** Whether each task waits for other hosts' handshakes, which is no reason to them either. */
+  readonly awaitHandshakes?: readonly boolean[]
 }
 
 export interface ReadRequest extends Consistency {

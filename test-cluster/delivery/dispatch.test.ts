@@ -232,6 +232,15 @@ for (const limits of [
     }))
 }
 
+test('an explanation names the wait for a handshake (REUSE-8)', () =>
+  playScene({ ...coldStart, shards: 1 }, async (scene) => {
+    await scene.createTasks('t', 2 * queuedHostsMax, toColdHost)
+    await scene.createTasks('last', 1)
+    await scene.pass(0.5)
+    const { explanations } = await scene.call('ExplainTask', { taskId: 'last-0' })
+    assert.equal(explanations[1]?.code, 'HANDSHAKE')
+  }))
+
 test('tasks that wait for a handshake obey a pause and a cancel, and outlast failovers (REUSE-8)', () =>
   playScene({ ...coldStart, nodes: 3, handshakeMs: 50 }, async (scene) => {
     await scene.createTasks('t', 1_000, toColdHost)

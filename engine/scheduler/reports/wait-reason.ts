@@ -159,6 +159,11 @@ export function waitsForMemory({ machine, lanes }: DueTasks, task: TaskRecord): 
   return machine.paging.timers.accounts.isIncomplete(qualifyQueue(key, definition.queue))
 }
 
+/** Returns whether a due task's host is cold, and the node can queue no more of those (REUSE-8). */
+export function waitsForHandshake({ lanes }: DueTasks, { key }: TaskRecord): boolean {
+  return isWaitList(lanes.waitListOf(key) ?? '', 'handshake')
+}
+
 /** Returns the result of `findWaitReason`, with details that cost further reads. */
 export function explainWaitReason(
   due: DueTasks,

@@ -46,7 +46,11 @@ export interface FoundTask {
 }
 
 export type ReadTask = Located &
-  FoundTask & { readonly hold: WaitReason | undefined; readonly lacksMemory?: boolean | undefined }
+  FoundTask & {
+    readonly hold: WaitReason | undefined
+    readonly lacksMemory?: boolean | undefined
+    readonly awaitsHandshake?: boolean | undefined
+  }
 
 export interface WrittenTask extends Omit<FoundTask, 'task'> {
   readonly key: string
@@ -92,9 +96,17 @@ export async function readTask(
   const name = locateTask(context, v, request)
   v.check()
   const read = { tasks: [name.key], stale: isStale(request), ...more }
-  const { tasks, clockMs, holds, lackMemory } = await readShard(context, name.shard, read, call)
+  const answer = await readShard(context, name.shard, read, call)
+  const { tasks, clockMs, holds, lackMemory, awaitHandshakes } = answer
   if (tasks[0] === undefined) throw notFound(name.key)
-  return { ...name, task: tasks[0], clockMs, hold: holds?.[0], lacksMemory: lackMemory?.[0] }
+  return {
+    ...name,
+    task: tasks[0],
+    clockMs,
+    hold: holds?.[0],
+    lacksMemory: lackMemory?.[0],
+    awaitsHandshake: awaitHandshakes?.[0],
+  }
 }
 
 export async function writeTask(

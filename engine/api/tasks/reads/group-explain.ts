@@ -77,7 +77,13 @@ export async function explainWait(
 
 export async function readCircumstances(
   context: ExplainContext,
-  { task, clockMs, hold, lacksMemory }: Pick<ReadTask, 'task' | 'clockMs' | 'hold' | 'lacksMemory'>,
+  {
+    task,
+    clockMs,
+    hold,
+    lacksMemory,
+    awaitsHandshake,
+  }: Pick<ReadTask, 'task' | 'clockMs' | 'hold' | 'lacksMemory' | 'awaitsHandshake'>,
 ): Promise<TaskCircumstances> {
   const workers = hold?.reason === 'NO_WORKER' ? await context.workers() : []
   return {
@@ -85,6 +91,7 @@ export async function readCircumstances(
     presentMs: context.clock.wallMs(),
     hold,
     lacksMemory,
+    awaitsHandshake,
     workers,
     pause: findPause(context, task),
   }
@@ -102,7 +109,8 @@ async function explainHeldTasks(
   const due = open.tasks.filter((one) => stateAt(one, open.clockMs) === 'READY')
   if (due.length === 0) return []
   const read = { tasks: due.map(({ key }) => key), explains: true }
-  const { tasks, clockMs, holds, lackMemory } = await readShard(context, open.shard, read, call)
+  const answer = await readShard(context, open.shard, read, call)
+  const { tasks, clockMs, holds, lackMemory, awaitHandshakes } = answer
   const findings = new Map<string, Explanation>()
   for (const [at, task] of tasks.entries()) {
     if (task === undefined || stateAt(task, clockMs) !== 'READY') continue
@@ -111,6 +119,7 @@ async function explainHeldTasks(
       clockMs,
       hold: holds?.[at],
       lacksMemory: lackMemory?.[at],
+      awaitsHandshake: awaitHandshakes?.[at],
     })
     const [finding] = explainCurrentState(task, moment)
     const reason = `${finding?.code} ${task.definition.queue}`

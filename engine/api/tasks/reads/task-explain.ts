@@ -96,6 +96,7 @@ export interface TaskCircumstances {
   /** The reason why the task is held back, according to the shard's leader. */
   readonly hold: WaitReason | undefined
   readonly lacksMemory?: boolean | undefined
+  readonly awaitsHandshake?: boolean | undefined
   /** The connected workers, if the task waits for one. */
   readonly workers?: readonly WorkerInterests[]
 }
@@ -305,6 +306,12 @@ function explainReady(task: TaskRecord, moment: TaskCircumstances): Explanation 
       `it waits until earlier tasks of queue ${queue} have started, because they have used up ` +
       `their share of a node's memory; see "schedctl problems"`
     return buildExplanation('MEMORY', message, task.nextAttemptAtMs)
+  }
+  if (hold === undefined && moment.awaitsHandshake === true) {
+    const message =
+      'it needs a new connection to its host, and waits for the TLS handshakes or name lookups ' +
+      'of other hosts'
+    return buildExplanation('HANDSHAKE', message, task.nextAttemptAtMs)
   }
   if (hold === undefined) {
     return since(`it is due and waits for room among the executors of queue ${queue}`)
