@@ -70,7 +70,9 @@ export function describeHandshakes(): Figure[] {
   const repeatedCount = rows.length - new Set(rows.map(([host]) => host)).size
   const resumedCount = rows.filter(([, resumed]) => resumed === 'r').length
   // nginx closes its connection after a 500, so each retry to a failing host needs another.
-  const healthy = rows.map(([host = '']) => host).filter((host) => host.startsWith('customer-'))
+  const listHosts = (kind: string): string[] =>
+    rows.map(([host = '']) => host).filter((host) => host.startsWith(`${kind}-`))
+  const healthy = listHosts('customer')
   const perHealthyHost = healthy.length / new Set(healthy).size
   const byExchange = Map.groupBy(rows, ([, , exchange]) => exchange)
   return [
@@ -80,6 +82,8 @@ export function describeHandshakes(): Figure[] {
       unit: '',
     })),
     { name: 'used connections for each healthy host', value: perHealthyHost, unit: '' },
+    { name: 'used connections to failing hosts', value: listHosts('failing').length, unit: '' },
+    { name: 'used connections to slow hosts', value: listHosts('slow').length, unit: '' },
     { name: 'repeated handshakes', value: repeatedCount, unit: '' },
     { name: 'resumed handshakes', value: resumedCount, unit: '' },
   ]
