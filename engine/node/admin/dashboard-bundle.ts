@@ -102,8 +102,11 @@ async function compile(): Promise<(readonly [string, Buffer])[]> {
   }
 }
 
-if (import.meta.main) {
-  const [target = 'dist/web'] = process.argv.slice(2)
+async function writeBundle(target = 'dist/web'): Promise<void> {
   await mkdir(target, { recursive: true })
   for (const [name, body] of await loadBundle()) await writeFile(join(target, name), body)
 }
+
+// The built commands load the engine with `require`, which refuses any top-level await. A rejection
+// still ends the process with an error.
+if (import.meta.main) void writeBundle(process.argv[2])
