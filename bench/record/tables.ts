@@ -3,16 +3,7 @@
 import type { Row } from '../../scripts/pages/generated-page.ts'
 import type { StepName } from './plan.ts'
 import type { Recording } from './recording.ts'
-import {
-  type Aim,
-  convertFor,
-  divide,
-  inSeconds,
-  type Read,
-  type Series,
-  showMedian,
-  showSpread,
-} from './series.ts'
+import { type Aim, convertFor, inSeconds, type Read, showMedian, showSpread } from './series.ts'
 import { sizeTables } from './size-tables.ts'
 
 /** The first row is the header. */
