@@ -65,8 +65,8 @@ export const lookupLimits = {
    */
   searchesMax: { PROMISING: 70, UNKNOWN: 64, FAILING: 48 },
   /**
-   * Each rank gets this many places, even while better ones run or wait. Thousands of busy hosts with
-   * short-lived records can need refreshes without end, and no other name would get a turn.
+   * Each rank gets this many places, even while better ones run or wait. Thousands of busy hosts
+   * with short-lived records can need refreshes without end, and no other name would get a turn.
    */
   searchesMin: 8,
   /**
