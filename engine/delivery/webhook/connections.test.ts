@@ -19,6 +19,8 @@ test("a host's own limit follows its newest attempt, and binds no other namespac
     for (const response of held.splice(0)) response.end()
     await Promise.all(reports)
   }
+  // From its second response on, a connection takes the next attempt without becoming idle.
+  await answer(send(5, 5))
   const first = send(10, 5)
   assert.equal(executor.connections.count, 5)
   const second = send(2, 10)
