@@ -38,6 +38,31 @@ export interface JobUpdate {
   readonly lines: readonly LogLine[]
 }
 
+/** The counts of a job's group, and the progress that its running attempt has reported, if any. */
+export interface JobProgress extends GroupProgress {
+  readonly done?: number
+  /** It is 0 if the handler does not know how much work there is. */
+  readonly total?: number
+  readonly message?: string
+}
+
+/** It is not sealed, so a program that waits for the job's children goes on waiting. */
+const emptyGroup: GroupProgress = {
+  totalCount: 0,
+  unfinishedCount: 0,
+  completedCount: 0,
+  failedCount: 0,
+  cancelledCount: 0,
+  sealed: false,
+  toleratedFailures: 0,
+  deadlineTime: undefined,
+}
+
+function readReportedProgress({ inFlightAttempt }: Task): JobUpdate['progress'] {
+  const { done = 0, total = 0, progress: message = '' } = inFlightAttempt ?? {}
+  return done || total || message ? { done, total, message } : undefined
+}
+
 export interface HandleOwner {
   readonly name: string
   readonly output: StandardSchema | undefined
@@ -96,12 +121,13 @@ export class JobHandle<Result = unknown> {
   }
 
   /**
-   * Returns the counts of the jobs that this job started or, if it started none, of the jobs that
-   * it waits for. Returns undefined if there are neither.
+   * Returns what the running attempt has reported, and the counts of the jobs that this job started
+   * or, if it started none, of those that it waits for. Without either, it returns undefined.
    */
-  async progress(): Promise<GroupProgress | undefined> {
-    const { started, awaited } = this.#checkJob(await this.#owner.client().getTask(this.id))
-    return started ?? awaited
+  async progress(): Promise<JobProgress | undefined> {
+    const task = this.#checkJob(await this.#owner.client().getTask(this.id))
+    const [group, reported] = [task.started ?? task.awaited, readReportedProgress(task)]
+    return reported === undefined ? group : { ...(group ?? emptyGroup), ...reported }
   }
 
   /** Returns the steps that the job has stored, in the order in which they began. */
@@ -212,9 +238,7 @@ export class JobHandle<Result = unknown> {
   async *watch(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<JobUpdate, void> {
     for await (const { task, lines } of this.#owner.client().followTaskLog(this.id, options)) {
       this.#checkJob(task)
-      const { done = 0, total = 0, progress: message = '' } = task.inFlightAttempt ?? {}
-      const progress = done || total || message ? { done, total, message } : undefined
-      yield { state: task.state, progress, lines }
+      yield { state: task.state, progress: readReportedProgress(task), lines }
     }
   }
 

@@ -51,6 +51,8 @@ export const pairCases: Cases<WorkerCaseContext> = {
     const { state, progress, lines } = await producer.ask('watch', 'report', { taskId, lines: 2 })
     assert.match(String(state), /^(CLAIMED|RUNNING)$/)
     assert.deepEqual([progress, lines], [{ done: 1, total: 2, message: 'half' }, firstLines])
+    const read = await producer.ask('progress', 'report', { taskId })
+    assert.deepEqual(read, { done: 1, total: 2, message: 'half', members: 0 })
     assert.deepEqual(await producer.ask('cancel', 'report', { taskId }), { cancelled: true })
   },
 }

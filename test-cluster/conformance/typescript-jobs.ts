@@ -144,6 +144,10 @@ const operations = {
   async cancel(named: Named, { taskId }: JobCommand) {
     return { cancelled: await named.handle(taskId).cancel() }
   },
+  async progress(named: Named, { taskId }: JobCommand) {
+    const { done, total, message, totalCount } = (await named.handle(taskId).progress()) ?? {}
+    return { done, total, message, members: totalCount }
+  },
   async watch(named: Named, command: JobCommand) {
     const lines: JobUpdate['lines'][number][] = []
     let last: JobUpdate | undefined

@@ -128,14 +128,18 @@ func (h *JobHandle[Out]) Cancel(ctx context.Context) (bool, error) {
 	return err == nil && task.State == TaskCancelled, err
 }
 
-// Progress counts the jobs that this job has started or, if there are none, that it waits for. All
-// counts are zero if it has neither.
+// Progress returns what the running attempt has reported, in Done, Total and Message. It also counts
+// the jobs that this job has started or, if there are none, that it waits for. What the job lacks
+// is zero.
 func (h *JobHandle[Out]) Progress(ctx context.Context) (GroupProgress, error) {
 	task, err := h.fetchTask(ctx)
 	if err != nil {
 		return GroupProgress{}, err
 	}
-	return *cmp.Or(task.Started, task.Awaited, &GroupProgress{}), nil
+	progress := *cmp.Or(task.Started, task.Awaited, &GroupProgress{})
+	reported := (&TaskUpdate{Task: task}).Progress()
+	progress.Done, progress.Total, progress.Message = reported.Done, reported.Total, reported.Message
+	return progress, nil
 }
 
 // Children yields the members of this job's group and the jobs that it has started. Each task's

@@ -851,6 +851,12 @@ type GroupProgress struct {
 	// When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
 	// then.
 	DeadlineTime time.Time
+	// What the running attempt has reported, if this comes from [JobHandle.Progress].
+	Done float64 `api:"-"`
+	// It is 0 if the handler does not know how much work there is.
+	Total float64 `api:"-"`
+	// The text of the report.
+	Message string `api:"-"`
 }
 
 // StepSummary says how far a job with steps has come. GetTaskSteps has the details.
@@ -1504,6 +1510,9 @@ type QueueStats struct {
 	// How many of RetryingCount have not failed, but are `snoozed`. It may be too low while retries
 	// are READY.
 	SnoozedCount int64
+	// How many of DeadLetterCount are `settled`, because a rerun has done their work. It may be too
+	// low in a queue with more than 100 other dead letters.
+	SettledCount int64
 }
 
 // HostDelay is a host for which due tasks are held back, as seen by the leaders of their

@@ -64,6 +64,9 @@ func newProducer[In, Out any](job *schedd.Definition[In, Out]) producer {
 			return message{"cancelled": isCancelled}, err
 		case "result":
 			return awaitResult(ctx, job.ByID(client, c.TaskID))
+		case "progress":
+			p, err := job.ByID(client, c.TaskID).Progress(ctx)
+			return message{"done": p.Done, "total": p.Total, "message": p.Message, "members": p.TotalCount}, err
 		case "watch":
 			return watch(ctx, job.ByID(client, c.TaskID), c.Lines)
 		}
