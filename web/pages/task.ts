@@ -175,7 +175,10 @@ function renderLimits(task: Task): ComponentChildren {
 }
 
 /** Formats the number of attempts. The maximum is omitted if only the task's age limits them. */
-function attemptsText({ attemptCount = 0, retryPolicy, redriveCount = 0, steps }: Task): string {
+function attemptsText(task: Task): string {
+  const { retryPolicy, redriveCount = 0, steps, snoozed } = task
+  // The API counts the attempt of a sleeping or snoozed task only once it continues.
+  const attemptCount = (task.attemptCount ?? 0) + (snoozed ? 1 : 0)
   const { maxAttempts = 0 } = retryPolicy ?? {}
   if (steps && maxAttempts > 0) return `${attemptCount}, at most ${maxAttempts} for each step`
   const isRedriven = redriveCount > 0 && maxAttempts > 0
