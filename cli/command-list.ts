@@ -45,6 +45,12 @@ export const commandList: readonly CommandEntry[] = [
     async () => (await import('./commands/job.ts')).jobCommands,
   ),
   lazyGroup(
+    'application',
+    'delete what an application has declared',
+    async () => (await import('./commands/application.ts')).applicationCommands,
+    'app',
+  ),
+  lazyGroup(
     'group',
     'run a task when its children have finished',
     async () => (await import('./commands/group.ts')).groupCommands,

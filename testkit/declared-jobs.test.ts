@@ -116,7 +116,10 @@ test("JOB-1: a task has its creator's policy, then its job's, then its queue's",
     await declareSync('erp', 'money', 4)
     const shared = await enqueue()
     assert.deepEqual(shared.policy, ['money', 2, 600_000])
-    assert.match(shared.warning, /^AMBIGUOUS_JOB .* disagree on retry_policy; .* policy of crm/)
+    assert.match(
+      shared.warning,
+      /^AMBIGUOUS_JOB .* on retry_policy \(max_attempts\); .* policy of crm/,
+    )
     assert.equal((await enqueue({ retryPolicy: { maxAttempts: 3 } })).warning, '')
 
     await declareSync('erp', 'blog', 4)

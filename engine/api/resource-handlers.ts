@@ -10,6 +10,7 @@ import {
   calendarMethods,
   createCalendarUsageFinder,
 } from './calendars/calendar-service.ts'
+import { applicationDeletionMethods } from './config/application-deletion.ts'
 import { applicationMethods } from './config/application-service.ts'
 import { ConfigApply } from './config/config-apply.ts'
 import { configMethods } from './config/config-service.ts'
@@ -43,7 +44,13 @@ export function resourceHandlers(context: ResourceServicesContext): Handlers {
   return {
     ...definitionHandlers(context),
     ...schedules,
-    ...serve('ConfigService', config, configMethods, applicationMethods),
+    ...serve(
+      'ConfigService',
+      config,
+      configMethods,
+      applicationMethods,
+      applicationDeletionMethods,
+    ),
   }
 }
 

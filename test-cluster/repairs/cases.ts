@@ -80,6 +80,7 @@ export const excuses = {
   'ScheduleService/CreateSchedule': 'It builds the world.',
   'QueueService/CreateQueue': 'It builds the world.',
   'ConfigService/DeclareApplication': 'testkit/deploy-model.test.ts is its model.',
+  'ConfigService/DeleteApplication': 'testkit/deleted-applications.test.ts checks what it spares.',
   'ConfigService/ApplyResources': 'It replaces whole resources, and so names every field.',
   'TaskService/BatchCreateTasks': 'It only creates.',
   'ScheduleService/BatchCreateSchedules': 'It only creates.',

@@ -155,6 +155,13 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
       (answer as MessageOutputs['ApplyResourcesResponse']).changes.flatMap(listAppliedDifferences)
   },
 
+  async DeleteApplication() {
+    return (answer) =>
+      (answer as MessageOutputs['DeleteApplicationResponse']).changes.flatMap(
+        listAppliedDifferences,
+      )
+  },
+
   async DeclareApplication() {
     return (answer) =>
       (answer as MessageOutputs['DeclareApplicationResponse']).changes.flatMap(

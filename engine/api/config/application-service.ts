@@ -70,7 +70,7 @@ type Context = QueueContext & StaleScheduleContext & { readonly applier: ConfigA
 type Declaring = DeclaringIn<Context>
 
 /** The label that holds a hash of the declaration from which the resource was last written. */
-const declaredLabel = 'schedd/declared'
+export const declaredLabel = 'schedd/declared'
 /** The value of `declaredLabel` for a queue that was declared with only an id and no settings. */
 const idOnlyMarker = 'id'
 /** Its value for a queue that a producer has created, and that no declaration has written yet. */
@@ -242,14 +242,17 @@ function planDeletions(
   return unused.map((one) => ({ ...one, cancelsRuns: isOrphaned(one) }))
 }
 
+export function checkDeclaredName(v: Violations, field: string, name: string): void {
+  if (!namePattern.test(name)) v.add(field, 'must be 1 to 63 of [A-Za-z0-9_.-]')
+}
+
 function parseDeclaration(
   v: Violations,
   request: DeclareRequest,
   { namespace, name }: Application,
 ): GivenResource[] {
-  for (const field of ['application', 'revision'] as const) {
-    if (!namePattern.test(request[field])) v.add(field, 'must be 1 to 63 of [A-Za-z0-9_.-]')
-  }
+  checkDeclaredName(v, 'application', request.application)
+  checkDeclaredName(v, 'revision', request.revision)
   const given = parseGivenResources(v, request.resources, namespace)
   for (const { kind, id, path, message } of given) {
     if (kind.field !== 'queue' && kind.field !== 'schedule') {
@@ -270,8 +273,8 @@ function parseDeclaration(
  * Returns all queues of the namespace, and the schedules whose ids begin with the application's
  * name.
  */
-async function listExistingResources(
-  context: Context,
+export async function listExistingResources(
+  context: QueueContext,
   { namespace, name }: Application,
   call: CallContext,
 ): Promise<Existing[]> {

@@ -23,6 +23,7 @@ import { commitChanges } from '../request/resource-calls.ts'
 import { toRichStatus } from '../request/status.ts'
 import { tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
+import { deletionAdvice, describeDifferences } from '../tasks/input/ambiguous-jobs.ts'
 import { applyJobPolicy } from '../tasks/input/job-policy.ts'
 import { inputRules } from '../tasks/input/task-defaults.ts'
 import { isJson, parseTaskDefinition } from '../tasks/input/task-input.ts'
@@ -183,9 +184,10 @@ export function describeJobChange({ jobId }: JobMessage, action: Change['action'
   return { kind, resourceId: jobId, action, fields: [], error: null, warnings: [] }
 }
 
-interface JobWrite {
+export interface JobWrite {
   readonly job: JobMessage
   readonly deletesRecord?: boolean
+  readonly isUnchanged?: boolean
   /** What the caller is told. It is absent if only the record of a removed job is cleaned up. */
   readonly change: Change | undefined
 }
@@ -218,37 +220,65 @@ function toShownJson(job: JobMessage | undefined): JsonValue {
 }
 
 function warnOfSharedName({ view }: ServiceContext, job: JobMessage): string[] {
-  const other = view.jobsNamed(job.namespace, job.jobId).find(({ queue }) => queue !== job.queue)
-  if (other === undefined) return []
-  const fact = `is also a job of the application ${other.application}, in the queue ${other.queue}`
-  return [`${fact}; a task of either has to name its queue`]
+  const named = view.jobsNamed(job.namespace, job.jobId)
+  return named.flatMap((other) => {
+    const differences = describeDifferences([other, job])
+    if (other.application === job.application || differences === undefined) return []
+    const { application, queue } = other
+    const fact = `is also a job of the application ${application}, in the queue ${queue}`
+    const [first] = [application, job.application].sort()
+    const effect =
+      queue === job.queue
+        ? `a task gets the policy of ${first}, so declare the job alike in each, or rename one`
+        : 'a task of either has to name its queue'
+    return [`${fact}, and they disagree on ${differences}; ${effect}; ${deletionAdvice}`]
+  })
 }
 
-/**
- * Removes jobs. One that still has unfinished tasks is only marked, so that the list of jobs goes
- * on showing that nobody runs them (JOB-3). A later declaration deletes its record.
- */
+/** Finds another application's job that the same tasks belong to, because it has the same queue. */
+export function findHeir({ view }: ServiceContext, job: JobMessage): JobMessage | undefined {
+  const named = view.jobsNamed(job.namespace, job.jobId)
+  return named.find((other) => other.application !== job.application && other.queue === job.queue)
+}
+
+/** Removes the jobs that a declaration no longer has. It reports each of them only once. */
 export async function removeJobs(
   context: ServiceContext,
   jobs: readonly JobMessage[],
   call: CallContext,
 ): Promise<Change[]> {
-  const counted = await countJobTasks(context, jobs, call)
-  const writes = jobs.flatMap((job, at): JobWrite[] => {
-    const { waiting = 0, running = 0, lowerBound = false } = counted[at] ?? {}
-    const count = waiting + running
-    const deletesRecord = count === 0 && !lowerBound
-    if (job.removed) return deletesRecord ? [{ job, deletesRecord, change: undefined }] : []
-    const cancel = `schedctl task cancel --target ${job.jobId} --queue ${job.queue}`
-    const advice = `they wait for a worker that has this job; "${cancel}" cancels them`
-    const warnings = count === 0 ? [] : [`${count} of its tasks have not ended: ${advice}`]
-    const change = { ...describeJobChange(job, 'CHANGE_ACTION_DELETE'), warnings }
-    return [{ job: { ...job, removed: true, scheduleId: '' }, deletesRecord, change }]
-  })
+  const planned = await planJobRemovals(context, jobs, call)
+  const writes = planned.map((one, at) => (jobs[at]?.removed ? { ...one, change: undefined } : one))
   return await writeJobs(context, writes, call)
 }
 
-async function writeJobs(
+/**
+ * Plans one write for each job. A job that still has unfinished tasks is only marked, so that the
+ * list of jobs goes on showing that nobody runs them (JOB-3). A later call deletes its record.
+ */
+export async function planJobRemovals(
+  context: ServiceContext,
+  jobs: readonly JobMessage[],
+  call: CallContext,
+): Promise<JobWrite[]> {
+  const counted = await countJobTasks(context, jobs, call)
+  return jobs.map((job, at): JobWrite => {
+    const totals = findHeir(context, job) === undefined ? counted[at] : undefined
+    const { waiting = 0, running = 0, lowerBound = false } = totals ?? {}
+    const count = waiting + running
+    const deletesRecord = count === 0 && !lowerBound
+    const cancel = `schedctl task cancel --target ${job.jobId} --queue ${job.queue}`
+    const advice = `they wait for a worker that has this job; "${cancel}" cancels them`
+    const amount = lowerBound ? `at least ${count}` : count
+    const warnings = count === 0 ? [] : [`${amount} of its tasks have not ended: ${advice}`]
+    const isUnchanged = job.removed && !deletesRecord
+    const action = isUnchanged ? 'CHANGE_ACTION_NONE' : 'CHANGE_ACTION_DELETE'
+    const change = { ...describeJobChange(job, action), warnings }
+    return { job: { ...job, removed: true, scheduleId: '' }, deletesRecord, isUnchanged, change }
+  })
+}
+
+export async function writeJobs(
   context: ServiceContext,
   writes: readonly JobWrite[],
   call: CallContext,
@@ -256,9 +286,13 @@ async function writeJobs(
   const changes: Change[] = []
   for (let at = 0; at < writes.length; at += jobsPerEntryMax) {
     const some = writes.slice(at, at + jobsPerEntryMax)
-    const plan = (): ResourceChange[] => some.flatMap((one) => planWrite(context, one))
+    const needed = some.filter(({ isUnchanged }) => isUnchanged !== true)
+    const plan = (): ResourceChange[] => needed.flatMap((one) => planWrite(context, one))
     const write = { call, requestId: '', method: 'DeclareApplication' }
-    const error = await commitChanges(context, write, plan).then(() => null, toFinalStatus)
+    const error =
+      needed.length === 0
+        ? null
+        : await commitChanges(context, write, plan).then(() => null, toFinalStatus)
     for (const { change } of some) if (change !== undefined) changes.push({ ...change, error })
   }
   return changes

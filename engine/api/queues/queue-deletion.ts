@@ -107,10 +107,12 @@ export function findSchedulesUsingQueue(
   { namespace, id }: QualifiedName,
   call: CallContext,
 ): Promise<readonly string[]> {
-  const isUser = (schedule: ScheduleRecord): boolean => {
-    const { queue, extra } = schedule.template
-    const callbacks = [...lifeOf(schedule).policy.callbacks, ...(extra?.callbacks ?? [])]
-    return queue === id || callbacks.some(({ definition }) => definition.queue === id)
-  }
+  const isUser = (schedule: ScheduleRecord): boolean => listQueuesUsedBy(schedule).includes(id)
   return findMatchingSchedules(context, { namespace, isUser }, call)
+}
+
+export function listQueuesUsedBy(schedule: ScheduleRecord): string[] {
+  const { queue, extra } = schedule.template
+  const callbacks = [...lifeOf(schedule).policy.callbacks, ...(extra?.callbacks ?? [])]
+  return [queue, ...callbacks.map(({ definition }) => definition.queue)]
 }

@@ -126,6 +126,7 @@ const methodTable = {
   'ConfigService/ApplyResources': ['change', admin],
   // The handler requires a higher role if the declaration has to write a queue.
   'ConfigService/DeclareApplication': ['change', editor],
+  'ConfigService/DeleteApplication': ['change', admin],
 
   'JobService/GetJob': ['read', viewer],
   'JobService/GetJobQueues': ['read', viewer],

@@ -7,8 +7,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { JobMessage } from '#engine/catalog/job-record'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { type MessageOutputs, snakeCase, wholeMessage } from '#proto'
+import { type MessageOutputs, type RetryPolicy, snakeCase, toJson, wholeMessage } from '#proto'
 import type { Warning } from '#engine/api/request/warnings'
+import { mergeRetryPolicies } from './task-defaults.ts'
 
 type Template = MessageOutputs['TaskTemplate']
 
@@ -31,11 +32,14 @@ function readPolicy({ declaration, queue }: JobMessage): Template {
   return { ...(declaration?.taskTemplate ?? wholeMessage('TaskTemplate')), queue }
 }
 
-function findDisputedFields(jobs: readonly JobMessage[]): (typeof inheritedFields)[number][] {
-  const [first, ...others] = jobs.map(readPolicy)
-  return inheritedFields.filter((field) =>
-    others.some((other) => !isDeepStrictEqual(other[field], first?.[field])),
-  )
+type InheritedField = (typeof inheritedFields)[number]
+
+const differ = ([first, ...others]: readonly unknown[]): boolean =>
+  others.some((other) => !isDeepStrictEqual(other, first))
+
+function findDisputedFields(jobs: readonly JobMessage[]): InheritedField[] {
+  const policies = jobs.map(readPolicy)
+  return inheritedFields.filter((field) => differ(policies.map((one) => one[field])))
 }
 
 const hasFailureHandler = (job: JobMessage): boolean => job.declaration?.hasFailureHandler === true
@@ -57,22 +61,61 @@ export function mergeDeclarations(jobs: readonly JobMessage[]): JobMessage | und
 
 const listInWords = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items)
 
+export const deletionAdvice =
+  'if one of the applications is no longer used, "schedctl application delete NAME" removes it'
+
+/** Names everything in which the jobs differ, or returns undefined if they agree. */
+export function describeDifferences(jobs: readonly JobMessage[]): string | undefined {
+  const names = findDisputedFields(jobs).map((field) => {
+    const parts = field === 'retryPolicy' ? findDisputedRetryFields(jobs) : []
+    return parts.length === 0 ? snakeCase(field) : `retry_policy (${parts.join(', ')})`
+  })
+  if (disputeFailureHandler(jobs)) names.push('the failure handler')
+  return names.length === 0 ? undefined : listInWords(names)
+}
+
+function findDisputedRetryFields(jobs: readonly JobMessage[]): string[] {
+  const policies = jobs.map((job) => toJson('RetryPolicy', readPolicy(job).retryPolicy ?? {}))
+  const byField = policies as Readonly<Record<string, unknown>>[]
+  const fields = new Set(byField.flatMap(Object.keys))
+  return [...fields]
+    .filter((field) => differ(byField.map((one) => one[field])))
+    .map(snakeCase)
+    .sort()
+}
+
+const disputeFailureHandler = (jobs: readonly JobMessage[]): boolean =>
+  differ(jobs.map(hasFailureHandler))
+
+/** Returns whether the task leaves the field, or a part of it, to jobs that disagree on that. */
+function dependsOnJob(jobs: readonly JobMessage[], task: WireTask, field: InheritedField): boolean {
+  const policies = jobs.map(readPolicy)
+  if (field === 'labels' || field === 'metadata') {
+    return differ(policies.map((one) => ({ ...one[field], ...task[field] })))
+  }
+  if (field !== 'retryPolicy') return !isSet(task[field])
+  const merged = policies.map((one) =>
+    mergeRetryPolicies(task.retryPolicy ?? null, one.retryPolicy),
+  )
+  return differ(merged.map((one) => toJson('RetryPolicy', (one ?? {}) as RetryPolicy)))
+}
+
 /** Returns the text of the warning, or undefined if the disagreement does not affect the task. */
 export function describeDispute(jobs: readonly JobMessage[], task: WireTask): string | undefined {
   const disputed = findDisputedFields(jobs)
-  const open = disputed.filter((field) => !isSet(task[field])).map(snakeCase)
-  if (new Set(jobs.map(hasFailureHandler)).size > 1) open.push('the failure handler')
+  const isAffected =
+    disputeFailureHandler(jobs) || disputed.some((field) => dependsOnJob(jobs, task, field))
   const [first] = jobs
-  if (first === undefined || open.length === 0) return undefined
+  if (first === undefined || !isAffected) return undefined
   const owners = listInWords(jobs.map((job) => `${job.application} (queue ${job.queue})`))
-  const cause = `${first.jobId} is a job of ${owners}, which disagree on ${listInWords(open)}`
-  if (!disputed.includes('queue')) {
-    const fix = 'declare the job alike in each, or rename one'
-    return `${cause}; the task gets the policy of ${first.application}, so ${fix}`
-  }
-  const queue = task.queue || 'default'
-  const effect = `the task goes to the queue ${queue} with only what they agree on`
-  return `${cause}; ${effect}, so name the queue of the job that you mean`
+  const differences = describeDifferences(jobs)
+  const cause = `${first.jobId} is a job of ${owners}, which disagree on ${differences}`
+  const effect = disputed.includes('queue')
+    ? `the task goes to the queue ${task.queue || 'default'} with only what they agree on, so ` +
+      'name the queue of the job that you mean'
+    : `the task gets the policy of ${first.application} where it sets nothing itself, so ` +
+      'declare the job alike in each, or rename one'
+  return `${cause}; ${effect}; ${deletionAdvice}`
 }
 
 function isSet(value: unknown): boolean {
