@@ -126,6 +126,7 @@ export const queueStatsKind: Kind = {
     ['retrying', formatCount(stats['retryingCount'])],
     ['of them snoozed', text(stats['snoozedCount'])],
     ['dead letters', formatCount(stats['deadLetterCount'])],
+    ['of them settled', text(stats['settledCount'])],
     ['oldest due since', show.time(stats['oldestReadyTime'])],
     ['attempts started', formatPerSecond(stats['dispatchRate'])],
     ['attempts failed', formatPerSecond(stats['failureRate'])],

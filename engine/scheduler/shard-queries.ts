@@ -173,8 +173,12 @@ export class ShardQueries {
     const { namespace, queue } = request
     const source = this.#source
     await this.#dueCounter.catchUp(source)
+    const written = () => this.#replica.waitUntilFlushed()
+    const counted = request.countsSettled === true ? [joinKey(namespace, queue)] : []
+    const [settled] = await this.#conditionReader.reportSettled({ ...source, written }, counted)
     const rates = this.#replica.rates.readRates(namespace, queue, this.#options.clock.wallMs())
-    return computeShardQueueStats(source.due, request, { rates, reasons: this.#reasons })
+    const stats = computeShardQueueStats(source.due, request, { rates, reasons: this.#reasons })
+    return settled === undefined ? stats : { ...stats, settled }
   }
 
   /** Counts the due tasks by `namespace/queue`, and those that are held back by reason. */

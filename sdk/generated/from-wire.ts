@@ -805,6 +805,7 @@ export function queueStatsOf(wire: MessageOutputs['QueueStats']): QueueStats {
     currentRateLimit: wire.currentRateLimit,
     hostDelays: wire.hostDelays.map(hostDelayOf),
     snoozedCount: Number(wire.snoozedCount),
+    settledCount: Number(wire.settledCount),
   }
 }
 

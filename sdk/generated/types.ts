@@ -2878,6 +2878,11 @@ export interface QueueStats {
    * are READY.
    */
   readonly snoozedCount?: number
+  /**
+   * How many of `deadLetterCount` are `settled`, because a rerun has done their work. It may be too
+   * low in a queue with more than 100 other dead letters.
+   */
+  readonly settledCount?: number
 }
 
 /** A concurrency key of a queue. */

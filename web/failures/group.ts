@@ -10,7 +10,7 @@ import { cancel, purge, retry, run } from '../operations/bulk-kinds.ts'
 import { firstPage } from '../paged.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { sentence } from '../tasks/words.ts'
+import { countOpenLetters, sentence } from '../tasks/words.ts'
 import { clockTime, formatDay } from '../zone.ts'
 import {
   type Group,
@@ -77,10 +77,10 @@ function retryingHref(route: Route, group: Group): string {
 const keepSearchFilters = ({ query }: Route) => ({ ...query, ...firstPage, range: '', view: '' })
 
 function RetryGroup({ route, group, after }: GroupProps): ComponentChildren {
-  const { deadLetterFilter: filter, deadLetterCount, dependentCount = 0 } = group
-  // A bulk retry leaves out the tasks that failed only because of others.
-  const retriedCount = Number(deadLetterCount) - Number(dependentCount)
-  if (filter === undefined) return null
+  const { deadLetterFilter: filter, dependentCount = 0 } = group
+  // A bulk retry leaves out the settled tasks, and those that failed only because of others.
+  const retriedCount = Math.max(0, countOpenLetters(group) - Number(dependentCount))
+  if (filter === undefined || countOpenLetters(group) === 0) return null
   const members =
     Number(dependentCount) > 0 &&
     h(RetryMembers, { route, name: `Retry members: ${groupTitle(group)}`, of: { filter }, after })
@@ -91,22 +91,18 @@ function RetryGroup({ route, group, after }: GroupProps): ComponentChildren {
   return [h(BulkButton, { label, name, subject, route, kind: retry, filter, after }), members]
 }
 
+const figureTones: Readonly<Record<string, string>> = { retrying: 'warn', settled: '' }
+
 export function GroupCard(props: CardProps): ComponentChildren {
   const { route, group, range } = props
-  const {
-    deadLetterCount,
-    retryingCount,
-    expiredCount,
-    firstTime = '',
-    lastTime,
-    lastTaskId,
-  } = group
+  const { settledCount, retryingCount, expiredCount, firstTime = '', lastTime, lastTaskId } = group
   const href = groupHref(route, group, range)
+  const openCount = countOpenLetters(group)
   const figure = (amount: string | undefined, name: string, to: string): ComponentChildren =>
     amount &&
     h(
       'a',
-      { class: name === 'retrying' ? 'warn' : 'bad', href: to },
+      { class: figureTones[name] ?? 'bad', href: to },
       h('strong', null, count(amount)),
       ` ${name}`,
     )
@@ -117,7 +113,8 @@ export function GroupCard(props: CardProps): ComponentChildren {
     h(
       'div',
       { class: 'amounts' },
-      figure(deadLetterCount, 'failed', href),
+      figure(openCount > 0 ? String(openCount) : undefined, 'failed', href),
+      figure(settledCount, 'settled', href),
       figure(expiredCount, 'expired', href),
       figure(retryingCount, 'retrying', retryingHref(route, group)),
     ),

@@ -37,7 +37,12 @@ import { useFresh } from '../resources/resource-list.ts'
 import { describeNewerFields } from '../resources/table-settings.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { countFailedRetries, describeSnoozed } from '../tasks/words.ts'
+import {
+  countFailedRetries,
+  countOpenLetters,
+  describeSettled,
+  describeSnoozed,
+} from '../tasks/words.ts'
 
 export function QueuePage({ route, session }: PageProps): ComponentChildren {
   const { namespace, id } = route
@@ -104,7 +109,13 @@ function renderCountTiles(queue: Queue, route: Route): ComponentChildren {
       countFailedRetries(stats) === '0' ? '' : 'warn',
       describeSnoozed(Number(stats?.snoozedCount ?? 0)),
     ),
-    tile(dead, 'dead letters', figure(stats?.deadLetterCount), stats?.deadLetterCount && 'bad'),
+    tile(
+      dead,
+      'dead letters',
+      figure(stats?.deadLetterCount),
+      countOpenLetters(stats) > 0 ? 'bad' : '',
+      describeSettled(stats),
+    ),
   )
 }
 

@@ -14,7 +14,7 @@ import { collectionPath } from '../resources/kind.ts'
 import { withDescription, newButton } from '../resources/resource-list.ts'
 import { toFormValues } from '../resources/setting.ts'
 import type { PageProps, Session } from '../session.ts'
-import { countFailedRetries } from '../tasks/words.ts'
+import { countFailedRetries, countOpenLetters } from '../tasks/words.ts'
 
 export function Queues(props: PageProps): ComponentChildren {
   const { route } = props
@@ -51,7 +51,10 @@ function queueTable(rows: readonly Queue[], { route, session }: PageProps): Comp
     {
       title: 'Dead letters',
       isNumber: true,
-      cell: createCountCell((stats) => stats.deadLetterCount, 'bad'),
+      cell: (queue) => {
+        const tone = countOpenLetters(queue.stats) > 0 ? 'bad' : ''
+        return createCountCell((stats) => stats.deadLetterCount, tone)(queue)
+      },
     },
     { title: 'Starts/s', isNumber: true, cell: ({ stats }) => stats && rate(stats.dispatchRate) },
     { title: 'Limits', isNumber: true, cell: (row) => renderLimits(row, session) },

@@ -44,6 +44,20 @@ export function countFailedRetries({
   return String(Number(retryingCount) - Number(snoozedCount))
 }
 
+interface LetterCounts {
+  readonly deadLetterCount?: string | undefined
+  readonly settledCount?: string | undefined
+}
+
+/** Counts the dead letters whose work no rerun has done. */
+export function countOpenLetters({ deadLetterCount, settledCount }: LetterCounts = {}): number {
+  return Number(deadLetterCount ?? 0) - Number(settledCount ?? 0)
+}
+
+export function describeSettled({ settledCount = '0' }: LetterCounts = {}): string {
+  return settledCount === '0' ? '' : `${count(settledCount)} settled by a rerun`
+}
+
 export function describeSnoozed(snoozedCount: number): string {
   return snoozedCount > 0 ? `and ${count(snoozedCount)} snoozed or sleeping` : ''
 }

@@ -217,7 +217,7 @@ function summarizeByNamespace(
       acknowledgedCount: all.length - open.length,
       severity: `ALERT_SEVERITY_${worst?.severity ?? 'UNSPECIFIED'}`,
       title: worst?.words().title ?? '',
-      deadLetterCount: String(queues.reduce((sum, { dead }) => sum + dead, 0)),
+      deadLetterCount: String(queues.reduce((sum, { dead, settled }) => sum + dead + settled, 0)),
       delay: toDuration(queues.reduce((most, { lateMs }) => Math.max(most, lateMs), 0)),
       openAlertCount: alertCounts.get(namespace) ?? 0,
     }

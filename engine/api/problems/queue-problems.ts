@@ -27,12 +27,15 @@ export const queueSubject = (
 ) => ({ namespace, id: `${name}/${id}`, subjectKind: 'queue', subject: id, queue: id }) as const
 
 export function findDeadLetters(queue: QueueTotals, { criteria }: ProblemInputs): Problem[] {
-  const { id, dead, deadSample: sample } = queue
+  const { id, dead, settled, deadSample: sample } = queue
   if (dead < criteria.deadLettersMin) return []
   const how = sample?.isOfWait ? 'because of tasks that it waited for' : `at ${sample?.target}`
   const words = () => ({
     title: `${formatCount(dead, 'dead letter')} in queue ${id}`,
-    detail: sample === undefined ? '' : `${dead === 1 ? 'It' : 'The latest'} failed ${how}.`,
+    detail: joinSentences(
+      sample && `${dead === 1 ? 'It' : 'The latest'} failed ${how}.`,
+      settled > 0 && `Reruns have done the work of ${settled.toLocaleString('en')} more.`,
+    ),
     remedy: sample?.isOfWait
       ? 'Fix and retry those tasks; "schedctl task explain" names them.'
       : 'Fix the cause, then retry or delete them.',

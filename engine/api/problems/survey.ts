@@ -21,6 +21,7 @@ import type { BlockReason } from '#engine/scheduler/reports/wait-reason'
 import { joinKey, type QualifiedName, splitKey } from '#machine'
 import type { ShardContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
+import { completeSettledCount } from '../tasks/reads/settled-count.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
 
 export interface SurveyContext extends ShardContext {
@@ -30,7 +31,9 @@ export interface SurveyContext extends ShardContext {
 export class QueueTotals {
   readonly namespace: string
   readonly id: string
+  /** The dead letters that are still open. A rerun has done the work of the `settled` ones. */
   dead = 0
+  settled = 0
   retrying = 0
   /** The number of attempts that started in the last minute. `failed` covers the same minute. */
   started = 0
@@ -137,6 +140,11 @@ export class Survey {
       this.longestLateMs = Math.max(this.longestLateMs, lateMs)
       totals.blockedHost ||= blockedHost
     }
+    for (const { queue, count } of answer.settled ?? []) {
+      const totals = this.getOrCreateTotals(queue)
+      totals.dead = Math.max(0, totals.dead - count)
+      totals.settled += count
+    }
     for (const details of answer.details ?? [])
       this.getOrCreateTotals(details.queue).addDetails(details)
     for (const group of answer.paused) this.getOrCreateTotals(group.queue).paused.push(group)
@@ -173,9 +181,14 @@ async function askShards(
 ): Promise<(ShardConditions | undefined)[]> {
   const ask = (shard: RaftGroupId, asked: ConditionsQuery, deadlineMs: number) =>
     context.router.call(shard, 'conditions', asked, deadlineMs).catch(ignoreSchedulerError)
-  const answers = await onEveryShard(context, { timeoutMs }, (shard, deadlineMs) =>
-    ask(shard, { ...query, receivers: [] }, deadlineMs),
-  )
+  const answers = await onEveryShard(context, { timeoutMs }, async (shard, deadlineMs) => {
+    const answer = await ask(shard, { ...query, receivers: [] }, deadlineMs)
+    if (!answer?.settled?.length) return answer
+    const settled = answer.settled.map((one) =>
+      completeSettledCount(context, { shard, deadlineMs }, one),
+    )
+    return { ...answer, settled: await Promise.all(settled) }
+  })
   const failed = answers
     .flatMap((answer) => answer?.receivers ?? [])
     .flatMap(([namespace, stats]) =>

@@ -16,6 +16,7 @@ import type {
   ShardContext,
 } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
+import { completeSettledCount } from '../tasks/reads/settled-count.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
 import { takesFrom } from '../workers/worker-versions.ts'
 
@@ -36,10 +37,15 @@ export async function readQueueNumbers(
   context: ShardContext,
   { namespace, id }: QualifiedName,
   call: CallContext,
+  { countsSettled = false } = {},
 ): Promise<QueueNumbers> {
-  const parts = await onEveryShard(context, call, (shard, deadlineMs) =>
-    context.router.call(shard, 'queueStats', { namespace, queue: id, stale: false }, deadlineMs),
-  )
+  const query = { namespace, queue: id, stale: false, countsSettled }
+  const parts = await onEveryShard(context, call, async (shard, deadlineMs) => {
+    const part = await context.router.call(shard, 'queueStats', query, deadlineMs)
+    if (part.settled === undefined) return part
+    const settled = await completeSettledCount(context, { shard, deadlineMs }, part.settled)
+    return { ...part, settled }
+  })
   return combineQueueStats(parts)
 }
 
@@ -81,7 +87,7 @@ export async function readQueueStats(
   call: CallContext,
 ): Promise<QueueStats> {
   const { namespace, queueId: id } = queue
-  const counting = readQueueNumbers(context, { namespace, id }, call)
+  const counting = readQueueNumbers(context, { namespace, id }, call, { countsSettled: true })
   const [numbers, connected] = await Promise.all([counting, context.workers()])
   const workers = connected.filter((one) => one.namespace === namespace && takesFrom(one, id))
   const free = workers.filter(({ draining, credits }) => !draining && credits > 0)
@@ -93,6 +99,7 @@ export async function readQueueStats(
     retryingCount: String(numbers.retrying),
     snoozedCount: String(numbers.snoozed),
     deadLetterCount: String(byState.FAILED),
+    settledCount: String(numbers.settled),
     oldestReadyTime: toTimestamp(oldestDueMs),
     dispatchRate: numbers.startedPerSecond,
     failureRate: numbers.failedPerSecond,

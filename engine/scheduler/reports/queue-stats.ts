@@ -3,6 +3,7 @@
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { quantileMs, sumHistograms } from '#engine/shard/dispatch-delay'
 import { type QueueRates, rateLimits } from '#engine/shard/queue-rates'
+import type { SettledReport } from '#engine/shard/stats/settled-letters'
 import { isWaitList, parseWorkerWaitLists } from '#engine/dispatch/lanes/wait-list'
 import { countedStates, joinKey, type TaskState } from '#machine'
 import { type HostDelay, mergeHostDelays } from '#engine/dispatch/hosts/host-delays'
@@ -11,6 +12,8 @@ import { type BlockReason, toBlockReason, toLimitReason, type WaitSources } from
 export interface QueueStatsQuery {
   readonly namespace: string
   readonly queue: string
+  /** Whether to count the settled dead letters, which may have to be read. */
+  readonly countsSettled?: boolean
 }
 
 /** One shard's statistics for a queue. They are sent between nodes. */
@@ -21,6 +24,8 @@ export interface ShardQueueStats {
   readonly dueRetrying: number
   /** A leader before 0.10.0 does not send this. */
   readonly snoozed?: number
+  /** A leader before 0.11.0 does not send this. */
+  readonly settled?: SettledReport | undefined
   /** The due time of the oldest due task, or 0 if nothing is due. */
   readonly oldestDueMs: number
   readonly rates: QueueRates
@@ -75,6 +80,7 @@ export interface QueueNumbers {
   readonly pending: number
   readonly retrying: number
   readonly snoozed: number
+  readonly settled: number
   readonly oldestDueMs: number
   readonly startedPerSecond: number
   readonly failedPerSecond: number
@@ -107,6 +113,7 @@ export function combineQueueStats(parts: readonly ShardQueueStats[]): QueueNumbe
     retrying: byState.RETRYING - dueRetrying,
     // The due counts do not tell snoozes from retries. Assuming snoozes hides no failure.
     snoozed: Math.max(0, sum((part) => part.snoozed ?? 0) - dueRetrying),
+    settled: sum((part) => part.settled?.count ?? 0),
     oldestDueMs: oldest.length === 0 ? 0 : Math.min(...oldest),
     startedPerSecond: perSecond(sum(({ rates }) => rates.started)),
     failedPerSecond: perSecond(sum(({ rates }) => rates.failed)),

@@ -27,6 +27,7 @@ import {
 import type { ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
 import { FailureSamples, type QueueSamples } from '#engine/shard/stats/failure-samples'
 import { type Missed, MissedTally } from '#engine/shard/stats/missed-tally'
+import { SettledLetters, type SettledReport } from '#engine/shard/stats/settled-letters'
 import { limitedBy } from './queue-stats.ts'
 import {
   type FailingSchedule,
@@ -77,6 +78,8 @@ export interface ShardConditions {
   readonly receivers?: readonly (readonly [namespace: string, stats: readonly ReceiverStats[]])[]
   /** This covers all queues, whatever the scopes. Version 0.7.0 does not send it. */
   readonly unreadable?: readonly UnreadableCount[]
+  /** The rows' `dead` includes these. Versions before 0.11.0 do not send them. */
+  readonly settled?: readonly SettledReport[]
 }
 
 /**
@@ -128,6 +131,7 @@ export class ConditionReader {
   private readonly dueCounter: DueCounter
   private followed: TrackedState | undefined
   private samples: FailureSamples | undefined
+  private settled: SettledLetters | undefined
 
   constructor(clock: Clock, dueCounter: DueCounter) {
     this.clock = clock
@@ -141,17 +145,27 @@ export class ConditionReader {
   reset(): void {
     this.followed = undefined
     this.samples = undefined
+    this.settled = undefined
   }
 
   note(machine: Machine, events: readonly MachineEvent[]): void {
-    const { followed, samples } = this
-    if (followed === undefined && samples === undefined) return
+    const { followed, samples, settled } = this
+    if (followed === undefined && samples === undefined && settled === undefined) return
     for (const event of events) {
       const { type, key, queue } = event
       const hasFailed = type === 'TASK_FAILED' || type === 'TASK_RETRYING'
       if (hasFailed) samples?.invalidate(siblingKey(key, queue))
       if (followed !== undefined) trackEvent(followed, machine, event)
+      settled?.note(machine, event)
     }
+  }
+
+  async reportSettled(
+    source: TaskSource & Pick<ConditionSource, 'written'>,
+    queues: readonly string[],
+  ): Promise<SettledReport[]> {
+    if (queues.length === 0) return []
+    return await (this.settled ??= new SettledLetters(this.clock)).report(source, queues)
   }
 
   async answer(source: ConditionSource, query: ConditionsQuery): Promise<ShardConditions> {
@@ -164,6 +178,10 @@ export class ConditionReader {
     const hasAllPaused = followed !== undefined && (await this.catchUp(followed))
     const hasAllDue =
       query.readsDue && (await this.dueCounter.catchUpWithin(source, conditionLimits.countMsMax))
+    const withDead = source.machine
+      .counts()
+      .flatMap(({ namespace, queue, counts }) => (counts[deadAt] ? joinKey(namespace, queue) : []))
+    const settled = await this.reportSettled(source, withDead.filter(isWatched))
     const nowMs = this.clock.wallMs()
     const due = query.readsDue ? source.machine.dueCounts.readAll() : undefined
     const stored = source.machine.counts().map(({ namespace, queue }) => joinKey(namespace, queue))
@@ -185,6 +203,7 @@ export class ConditionReader {
     const wanted = query.receivers && new Set(query.receivers)
     return {
       queues,
+      settled,
       unseenLateMs: hasAllDue ? 0 : nowMs,
       isCounting: query.readsDue && !hasAllDue,
       hasAllPaused,
@@ -240,6 +259,7 @@ export class ConditionReader {
         limitedBy: limits.get(queue) ?? [],
         handlers: handlers.get(queue) ?? [],
         ...samples.get(queue),
+        ...this.settled?.findOpenSamples(source.machine, queue),
       }
     })
   }

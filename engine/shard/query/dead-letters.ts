@@ -1,6 +1,6 @@
 // Pages through a shard's dead letters, the newest first, using their own index.
 
-import { keyPrefix, type TaskRecord } from '#machine'
+import { findSuperseder, keyPrefix, listLineage, type Machine, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
 import { deadQueueHash } from '../dead-letter-index.ts'
 import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
@@ -62,6 +62,16 @@ export async function findDeadLetters(
     }
   }
   return { tasks: page.tasks, next: undefined }
+}
+
+export const readRelatives = (machine: Machine) => ({
+  read: (key: string) => machine.peekTask(key),
+})
+
+/** Returns whether a task of the dead letter's own lineage has done its work (RERUN-4). */
+export function isSettled(machine: Machine, task: TaskRecord): boolean {
+  if (task.extra?.lineage === undefined) return false
+  return findSuperseder(task, listLineage(readRelatives(machine), task))?.outcome === 'SUCCEEDED'
 }
 
 /** Builds the cursor of the newest position before `untilMs`. The index stores times in 48 bits. */

@@ -8,7 +8,7 @@ import { dueAtMs, idOf, keyPrefix, type TaskRecord } from '#machine'
 import { decodeSpec } from '../codec/task-spec.ts'
 import { indexTermOf } from '../index-terms.ts'
 import { lastFailure, lastFailureKind } from '../task-view.ts'
-import { type DeadCursor, findDeadLetters } from './dead-letters.ts'
+import { type DeadCursor, findDeadLetters, isSettled } from './dead-letters.ts'
 import {
   type Cause,
   classifyCause,
@@ -59,6 +59,8 @@ export interface FailureGroup extends Symptom {
   readonly readyCount?: number
   /** How many of the dead letters failed through other tasks. Versions before 0.7.0 omit this. */
   readonly dependentCount?: number
+  /** How many of the dead letters a rerun has settled. Versions before 0.11.0 omit this. */
+  readonly settledCount?: number
   /** When the first task began to fail in this way. `lastMs` is the time of the newest failure. */
   readonly firstMs: number
   readonly lastMs: number
@@ -88,7 +90,8 @@ export async function groupFailures(
   const add = (task: TaskRecord): void => {
     const group = buildSingleTaskGroup(task, byCause)
     const readyCount = source.machine.stateOf(task) === 'READY' ? 1 : 0
-    if (group !== undefined) addGroup(groups, { ...group, readyCount })
+    const settledCount = task.state === 'FAILED' && isSettled(source.machine, task) ? 1 : 0
+    if (group !== undefined) addGroup(groups, { ...group, readyCount, settledCount })
   }
   const areWhole = [
     await visitDead(source, query, written, add),
@@ -216,6 +219,7 @@ function mergeGroups(a: FailureGroup, b: FailureGroup): FailureGroup {
     retryingCount: a.retryingCount + b.retryingCount,
     readyCount: (a.readyCount ?? 0) + (b.readyCount ?? 0),
     dependentCount: (a.dependentCount ?? 0) + (b.dependentCount ?? 0),
+    settledCount: (a.settledCount ?? 0) + (b.settledCount ?? 0),
     firstMs: Math.min(a.firstMs, b.firstMs),
     lastDeadMs: Math.max(a.lastDeadMs, b.lastDeadMs),
     url: a.url === b.url ? a.url : '',

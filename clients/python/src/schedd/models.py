@@ -1291,6 +1291,9 @@ class QueueStats:
     snoozed_count: int = 0
     """How many of `retrying_count` have not failed, but are `snoozed`. It may be too low while
     retries are READY."""
+    settled_count: int = 0
+    """How many of `dead_letter_count` are `settled`, because a rerun has done their work. It may be
+    too low in a queue with more than 100 other dead letters."""
 
 
 @dataclass(frozen=True)

@@ -90,6 +90,7 @@ function groupToWire(group: FailureGroup, given: WireFilter, id: string): Output
     deadLetterCount: String(isExpired ? 0 : deadCount),
     retryingCount: String(retryingCount),
     readyCount: String(group.readyCount ?? 0),
+    settledCount: String(group.settledCount ?? 0),
     dependentCount: String(group.dependentCount ?? 0),
     expiredCount: String(isExpired ? deadCount : 0),
     firstTime: toTimestamp(group.firstMs),
