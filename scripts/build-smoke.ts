@@ -25,6 +25,7 @@ export function smokeSteps(dist: string): Step[] {
     { name: 'a test cluster runs', again, run: () => testClusterRuns(dist) },
     { name: 'schedctl starts', again, run: () => toolStarts(dist) },
     { name: 'commands run from their bundle', again, run: () => commandsAreBundled(dist) },
+    { name: 'commands can load the engine', again, run: () => engineCanBeRequired(dist) },
     { name: 'completion scripts exist', again, run: () => completionWorks(dist) },
   ]
 }
@@ -156,6 +157,13 @@ async function commandsAreBundled(dist: string): Promise<StepResult> {
   ])
   const isOk = output.includes('127.0.0.1:1') && output.includes('loaded 3 files')
   return isOk ? { ok: true } : { ok: false, output }
+}
+
+/** The bundle of the commands uses `require`, which refuses a module with a top-level await. */
+async function engineCanBeRequired(dist: string): Promise<StepResult> {
+  const script = `require(${JSON.stringify(join(dist, 'engine', 'index.js'))})`
+  const ran = await runCommand(process.execPath, ['-e', script])
+  return ran.code === 0 ? { ok: true } : { ok: false, output: ran.output }
 }
 
 async function completionWorks(dist: string): Promise<StepResult> {
