@@ -137,7 +137,7 @@ func (h *JobHandle[Out]) Progress(ctx context.Context) (GroupProgress, error) {
 		return GroupProgress{}, err
 	}
 	progress := *cmp.Or(task.Started, task.Awaited, &GroupProgress{})
-	reported := (&TaskUpdate{Task: task}).Progress()
+	reported := (&TaskUpdate{Task: *task}).Progress()
 	progress.Done, progress.Total, progress.Message = reported.Done, reported.Total, reported.Message
 	return progress, nil
 }
