@@ -10,20 +10,23 @@ import { describeCommit } from './commit.ts'
 import type { Figure } from './distribution.ts'
 import { machineFacts } from './machine-load.ts'
 
-const usage = `npm run bench:simulated -- [burst] [recovery] [steady] [overload] [options]
+const usage = `npm run bench:simulated -- [burst] [recovery] [steady] [spread] [overload] [options]
 
 "recovery" measures the time after a burst, until the nodes have done what they postponed.
+"spread" is a steady load in which each task has its own due time.
 
   --kind LIST     of ${loadKinds.join(', ')} (default: all but midnight)
   --sync LIST     milliseconds of a sync (default 0.2,2,10,20)
   --nodes LIST    (default 3)
   --shards LIST   (default 16)
   --hosts N       receivers, which answer after 100 ms (default 32)
-  --slowdown N    multiplies all CPU costs, so that fewer tasks saturate a node (default 1)
+  --keys N        customers, each with a concurrency key (default: no keys)
+  --limit N       the concurrency limit of each key (default: none)
+  --slowdown LIST multiplies all CPU costs, so that fewer tasks saturate a node (default 1)
   --tasks N       burst, recovery: the tasks that are due at once (default 30,000)
-  --rate N        steady: tasks a second, from producers that never wait (default 3,333)
+  --rate N        steady, spread: tasks a second, from producers that never wait (default 3,333)
                   overload: the same, from producers that await their calls (default 15,000)
-  --seconds N     steady, overload: the duration, whose second half is measured (default 20)
+  --seconds N     steady, spread, overload: the duration, whose second half is measured (default 20)
   --json FILE     also writes the figures to this file`
 
 const { values, positionals } = parseArgs({
@@ -34,6 +37,8 @@ const { values, positionals } = parseArgs({
     nodes: { type: 'string', default: '3' },
     shards: { type: 'string', default: '16' },
     hosts: { type: 'string', default: '32' },
+    keys: { type: 'string' },
+    limit: { type: 'string' },
     slowdown: { type: 'string', default: '1' },
     tasks: { type: 'string', default: '30000' },
     rate: { type: 'string' },
@@ -69,6 +74,10 @@ const scenes: Record<string, (load: Load) => Promise<LoadResult>> = {
   },
   steady: (load) =>
     load.produce({ perSecond: parseNumber(values.rate ?? '3333'), seconds, awaits: false }),
+  spread: (load) => {
+    const perSecond = parseNumber(values.rate ?? '3333')
+    return load.produce({ perSecond, seconds, awaits: false, isSpread: true })
+  },
   overload: (load) =>
     load.produce({ perSecond: parseNumber(values.rate ?? '15000'), seconds, awaits: true }),
 }
@@ -77,14 +86,20 @@ const kinds = values.kind
   .map((name) => loadKinds.find((kind) => kind === name) ?? exitWithUsage())
 const clusters = parseList(values.nodes).flatMap((nodes) =>
   parseList(values.shards).flatMap((shards) =>
-    parseList(values.sync).map((syncMs) => ({ nodes, shards, syncMs })),
+    parseList(values.sync).flatMap((syncMs) =>
+      parseList(values.slowdown).map((cpuSlowdown) => ({ nodes, shards, syncMs, cpuSlowdown })),
+    ),
   ),
 )
-const fixed = { hosts: parseNumber(values.hosts), cpuSlowdown: parseNumber(values.slowdown) }
+const fixed = {
+  hosts: parseNumber(values.hosts),
+  ...(values.keys !== undefined && { keys: parseNumber(values.keys) }),
+  ...(values.limit !== undefined && { keyLimit: parseNumber(values.limit) }),
+}
 
 const figureNames = ['created/s', 'starts/s', 'delay p99', 'call p99', 'busy %']
 const measured: { side: string; figures: Omit<Figure, 'unit'>[] }[] = []
-printRow(['scene', 'kind', 'nodes', 'shards', 'sync ms', ...figureNames])
+printRow(['scene', 'kind', 'nodes', 'shards', 'sync ms', 'slowdown', ...figureNames])
 for (const name of positionals.length > 0 ? positionals : Object.keys(scenes)) {
   for (const kind of kinds) {
     for (const cluster of clusters) {
@@ -92,8 +107,10 @@ for (const name of positionals.length > 0 ? positionals : Object.keys(scenes)) {
       const rates = [result.creationsPerSecond, result.startsPerSecond]
       const figures = [...rates, result.delayP99Ms, result.callP99Ms, 100 * result.utilization]
       printRow([name, kind, ...Object.values(cluster), ...figures.map(Math.round)])
+      const { nodes, shards, syncMs, cpuSlowdown } = cluster
+      const slower = values.slowdown.includes(',') ? `, ${cpuSlowdown} times slower` : ''
       measured.push({
-        side: `${name} of ${kind}, ${Object.values(cluster).join('/')}`,
+        side: `${name} of ${kind}, ${nodes}/${shards}/${syncMs}${slower}`,
         figures: figures.map((value, at) => ({ name: figureNames[at] ?? '', value })),
       })
     }

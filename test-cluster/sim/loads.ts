@@ -18,6 +18,10 @@ export interface LoadOptions extends SceneOptions {
   readonly syncMs: number
   /** The number of receivers, each of which answers after 100 ms. The default is 32. */
   readonly hosts?: number
+  /** The tasks belong to this many customers, each of which has a concurrency key. */
+  readonly keys?: number
+  /** The concurrency limit of each key. By default there is none. */
+  readonly keyLimit?: number
 }
 
 export interface LoadResult {
@@ -35,6 +39,8 @@ export interface Production {
   readonly seconds: number
   /** Whether producers await each batch, and then wait for as long as the cluster asks. */
   readonly awaits: boolean
+  /** Whether each task has its own due time, a second later. Otherwise a batch is due at once. */
+  readonly isSpread?: boolean
 }
 
 const dayMs = 86_400_000
@@ -57,6 +63,9 @@ export async function playLoad<T>(
   await playScene({ ...defaults, ...options }, async (scene) => {
     // The leaderships move to their preferred nodes meanwhile.
     await scene.pass(5)
+    const defaultKeyLimit = { maxConcurrentDispatches: options.keyLimit ?? 0 }
+    if (options.keys !== undefined)
+      await scene.call('CreateQueue', { queue: { queueId: 'customers', defaultKeyLimit } })
     result = await script(new Load(scene, options))
   })
   return result as T
@@ -113,8 +122,8 @@ export class Load {
     return { ...(await this.#measure(scene.waitUntil(isRepaid))), tookMs: scene.nowMs - fromMs }
   }
 
-  /** Keeps creating tasks that are due at once, and measures the second half of the time. */
-  async produce({ perSecond, seconds, awaits }: Production): Promise<LoadResult> {
+  /** Keeps creating tasks, and measures the second half of the time. */
+  async produce({ perSecond, seconds, awaits, isSpread }: Production): Promise<LoadResult> {
     const { scene } = this
     const untilMs = scene.nowMs + seconds * 1_000
     const producerCount = producersPerNode * scene.cluster.machines.length
@@ -123,7 +132,9 @@ export class Load {
       await scene.pass((everyMs * position) / producerCount / 1_000)
       while (scene.nowMs < untilMs) {
         const interval = scene.pass(everyMs / 1_000)
-        const creating = this.#create(tasksPerBatch, scene.nowMs)
+        const creating = isSpread
+          ? this.#create(tasksPerBatch, scene.nowMs + 1_000, 1_000 / perSecond)
+          : this.#create(tasksPerBatch, scene.nowMs)
         if (awaits) await scene.pass((await creating) / 1_000)
         await interval
       }
@@ -168,24 +179,33 @@ export class Load {
   }
 
   /** Returns the milliseconds that the cluster asks the producer to wait. */
-  async #create(count: number, dueMs: number): Promise<number> {
-    const { kind, hosts = 32 } = this.#options
-    const retention = duration(60_000)
-    const templates = Array.from({ length: count }, (_, at): SceneTask => {
-      if (kind === 'jobs') return { target: { worker: { handler: 'work' } }, retention }
-      return { ...webhookTo(`host-${(this.#idCount + at) % hosts}`), retention }
-    })
+  async #create(count: number, dueMs: number, gapMs = 0): Promise<number> {
+    const { kind } = this.#options
+    const templates = Array.from({ length: count }, (_, at) => this.#buildTask(this.#idCount + at))
     const scheduleShare = { midnight: 0.15, schedules: 1, webhooks: 0, jobs: 0 }[kind]
     await this.#createSchedules(templates.splice(0, count * scheduleShare), dueMs)
     if (templates.length === 0) return 0
-    const scheduleTime = timestamp(dueMs - epochMs)
-    const tasks = templates.map((task) => ({ ...task, taskId: this.#nextId(), scheduleTime }))
+    const tasks = templates.map((task, at) => {
+      const scheduleTime = timestamp(dueMs + Math.floor(at * gapMs) - epochMs)
+      return { ...task, taskId: this.#nextId(), scheduleTime }
+    })
     const reply = await this.#call('TaskService/BatchCreateTasks', { tasks })
     if (reply instanceof SchedulerError) return 0
     const waitMs = durationMs(reply.throttleTime) ?? 0
     this.#createdCount += reply.succeededCount
     this.throttledMs += waitMs
     return waitMs
+  }
+
+  #buildTask(number: number): SceneTask {
+    const { kind, hosts = 32, keys } = this.#options
+    const customer = number % (keys ?? hosts)
+    const target = { worker: { handler: 'work' } }
+    return {
+      ...(kind === 'jobs' ? { target } : webhookTo(`host-${customer % hosts}`)),
+      ...(keys !== undefined && { queue: 'customers', concurrencyKey: `c${customer}` }),
+      retention: duration(60_000),
+    }
   }
 
   /** Each schedule runs once a day. Its first run must still be ahead when it is stored. */
@@ -206,7 +226,8 @@ export class Load {
     const call: VirtualCluster['tryCall'] = (method, request) =>
       cluster.tryCall(method, request, undefined, machines)
     const workerId = `worker-${worker}`
-    const poll = { workerId, queues: ['default'], maxTasks: 32, wait: duration(3_000) }
+    const queue = this.#options.keys === undefined ? 'default' : 'customers'
+    const poll = { workerId, queues: [queue], maxTasks: 32, wait: duration(3_000) }
     for (;;) {
       const reply = await call('WorkerService/LeaseTasks', poll)
       const assignments = reply instanceof SchedulerError ? [] : reply.assignments

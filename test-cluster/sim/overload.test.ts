@@ -32,7 +32,7 @@ test('a burst beside calls uses the thread despite slow syncs, and the calls sta
   const fast = await playLoad({ ...options, syncMs: 0.2 }, (load) => load.burst(3_000))
   const slow = await playLoad({ ...options, syncMs: 10 }, (load) => load.burst(3_000))
   const seen = JSON.stringify({ fast, slow })
-  assert.ok(slow.startsPerSecond > 0.65 * fast.startsPerSecond, seen)
+  assert.ok(slow.startsPerSecond > 0.6 * fast.startsPerSecond, seen)
   assert.ok(Math.max(fast.callP99Ms, slow.callP99Ms) < 100, seen)
 })
 

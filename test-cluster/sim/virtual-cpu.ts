@@ -4,6 +4,7 @@
 // Other threads are free, as on a machine with enough cores. Full garbage collections are left out.
 
 import type { Executor } from '#engine/delivery/attempt'
+import type { RunningShard } from '#engine/node/replicas/lease-upkeep'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { LogStore } from '#raft/host/ports'
 import type { StateStore } from '#storage'
@@ -12,7 +13,7 @@ import type { EventQueue } from './event-queue.ts'
 /**
  * The main thread's microseconds for each piece of work, including its share of minor garbage
  * collections. They are rounded from a profile of the `midnight` benchmark on one node. The
- * costs of messages, creations and removals are estimates.
+ * costs of messages, creations, removals, passes and permits are estimates.
  */
 export const cpuCosts = {
   /** Any callback of the event loop. */
@@ -26,6 +27,13 @@ export const cpuCosts = {
   logWrite: 250,
   /** A leader pays for an entry twice, because it also plans and encodes it. */
   entry: 80,
+  /** One shard's pass, whether or not it plans an entry. */
+  pass: 20,
+  /** Building and answering a report to a coordinator, and each line in it. */
+  permitReport: 60,
+  permitLine: 20,
+  /** Putting a task into its line, and taking it out again. */
+  lineWait: 50,
   /** Every replica pays these when it applies an entry. */
   creation: 15,
   start: 12,
@@ -95,9 +103,21 @@ export class VirtualCpu {
     this.charge('callItem', (request.tasks ?? request.schedules)?.length ?? 1)
   }
 
-  chargeForEntries(replica: ShardReplica): void {
+  chargeForShard({ local: { replica }, limits }: RunningShard): void {
     if (this.#watched.has(replica)) return
     this.#watched.add(replica)
+    this.#chargeForEntries(replica)
+    // A shard whose entry is still in flight skips its pass, and does not get this far.
+    limits.begin = this.#charging('pass', limits.begin.bind(limits))
+    limits.waiting.park = this.#charging('lineWait', limits.waiting.park.bind(limits.waiting))
+    const answerReport = this.#charging('permitReport', limits.answerReport.bind(limits))
+    limits.answerReport = (report) => {
+      this.charge('permitLine', report.lines.length)
+      return answerReport(report)
+    }
+  }
+
+  #chargeForEntries(replica: ShardReplica): void {
     let { taskCount } = replica.machine
     replica.listen({
       applied: ({ term }, { queues }) => {

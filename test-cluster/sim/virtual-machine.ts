@@ -219,9 +219,7 @@ export class VirtualMachine {
   enter(process: VirtualProcess, act: () => void, isTimer = false): void {
     const { cpu } = this
     if (cpu === undefined) return this.enterNow(process, act, isTimer)
-    for (const { replica } of process.node?.shards.locals.values() ?? []) {
-      cpu.chargeForEntries(replica)
-    }
+    for (const shard of process.node?.shards.shards.values() ?? []) cpu.chargeForShard(shard)
     cpu.run(() => {
       if (!isTimer) cpu.charge('message')
       this.enterNow(process, act, isTimer)
