@@ -4,7 +4,6 @@
 import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { performance } from 'node:perf_hooks'
 import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
@@ -39,6 +38,7 @@ import {
   type StateStore,
 } from '#storage'
 import { memberFilePath } from './member-file.ts'
+import { readThreadCpuMs, watchEventLoop } from './thread-load.ts'
 import { measureMemory } from './memory-use.ts'
 
 export interface NodeSecrets extends SecretSource {
@@ -123,18 +123,8 @@ seedKeyTables(randomInt(2 ** 31))
 export const realEnvironment: NodeEnvironment = {
   clock: systemClock,
   random: randomInt,
-  watchEventLoop: () => {
-    let last = performance.eventLoopUtilization()
-    return () => {
-      const before = last
-      last = performance.eventLoopUtilization()
-      return performance.eventLoopUtilization(last, before).utilization
-    }
-  },
-  readThreadCpuMs: () => {
-    const { user, system } = process.threadCpuUsage()
-    return (user + system) / 1_000
-  },
+  watchEventLoop,
+  readThreadCpuMs,
   measureMemory,
   backlogBudget: (replicaCount) => {
     memorySizes ??= { heapBytes: readHeapBytes(), memoryBytes: readMemoryPlan().backlogBytes }
