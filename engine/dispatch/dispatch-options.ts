@@ -42,6 +42,8 @@ export interface DispatchOptions {
   readonly archive: ShardArchive
   /** Returns how long a task in this queue must wait for its priority to rise by one. */
   readonly agingMsOf: (namespace: string, queue: string) => number
+  /** Runs the scheduler soon. */
+  readonly requestPass: () => void
   /** Runs the scheduler again at this time. */
   readonly wakeAt: (wallMs: number) => void
 }

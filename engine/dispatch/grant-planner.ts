@@ -7,7 +7,7 @@
 import { assert } from '#base/assert'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { isWaitList } from '#engine/dispatch/lanes/wait-list'
+import { isWaitList, orderWaitList } from '#engine/dispatch/lanes/wait-list'
 import { contentBytes, isTooLateToStart, namespaceOf, type TaskRecord } from '#machine'
 import { InheritedBacklog } from './inherited-backlog.ts'
 import { LaneFiller } from './lane-filler.ts'
@@ -19,6 +19,8 @@ import type { ResourceQueues } from './hosts/resource-queues.ts'
 import { pauseCondition, StartConditions } from './pass/start-conditions.ts'
 import { SlotLanes } from './slots/slot-lanes.ts'
 import { WaitTimeouts } from './wait-lists/wait-timeouts.ts'
+import { AskingTasks } from './permits/asking-tasks.ts'
+import { nameWaitList } from './permits/shard-limits.ts'
 import type { Overflow } from './memory/overflow.ts'
 import { mergePlans, createPlan, type WorkPlan } from './pass/work-plan.ts'
 
@@ -59,7 +61,7 @@ export class GrantPlanner {
   /** True if this pass found ready tasks, but other shards had taken all executor slots. */
   isWaitingItsTurn = false
   #hasLargeBacklog = false
-  /** The executor's slots that this shard has reserved for the entry that it is proposing. */
+  /** The executor's slots that this shard holds for its next entry, and for `#asking`. */
   #slotCount = 0
   readonly #options: DispatchOptions
   readonly #leader: Leader
@@ -74,6 +76,10 @@ export class GrantPlanner {
   readonly #overflow: Overflow
   readonly #handshakes: HandshakeWaits | undefined
   readonly #waitTimeouts: WaitTimeouts
+  /** These tasks wait for their permits, each with a slot of this node. */
+  readonly #asking: AskingTasks
+  /** These were taken for other nodes, whose calls wait until all of them have an answer. */
+  readonly #stolen: AskingTasks
   /** The resources that attempts occupy: hosts and concurrency keys. */
   readonly #resources: readonly ResourceQueues[]
 
@@ -104,8 +110,29 @@ export class GrantPlanner {
       this.#overflow,
       ...this.#resources.map((queues) => queues.condition(due)),
       ...(this.#handshakes ? [this.#handshakes] : []),
-      limits.condition,
+      limits.inPlaceCondition,
     ])
+    this.#asking = this.#createAskingTasks(this.#localLanes)
+    this.#stolen = this.#createAskingTasks(this.#remoteLanes)
+  }
+
+  #createAskingTasks(laneSet: SlotLanes): AskingTasks {
+    const { limits, requestPass } = this.#options
+    return new AskingTasks({
+      due: this.#contender.due,
+      limits,
+      isPaused: (task) => this.#findPause(task) !== undefined,
+      onLeave: (key) => {
+        if (laneSet === this.#localLanes) this.#releaseSlots(1)
+        this.#handshakes?.cancelGrant(key)
+        for (const queues of this.#resources) queues.cancelGrant(key)
+      },
+      onAnswer: (refused, permittedCount, asOfMs) => {
+        for (const task of refused) this.#park(task, nameWaitList(task), asOfMs)
+        if (isMostlyBlocked(refused.length, permittedCount)) laneSet.noteRefused(refused)
+        requestPass()
+      },
+    })
   }
 
   lead(): void {
@@ -121,6 +148,8 @@ export class GrantPlanner {
     this.#localLanes.leave()
     this.#backlog.end()
     const { limits, session } = this.#options
+    this.#asking.clear()
+    this.#stolen.clear()
     limits.follow()
     this.#handshakes?.follow()
     for (const queues of this.#resources) queues.follow(session)
@@ -131,20 +160,41 @@ export class GrantPlanner {
     return this.#leader.isActive() && this.#resources.some((queues) => queues.mayRelease)
   }
 
+  /** True if tasks are ready, or others wait for what the next pass would start or record. */
+  get hasBacklog(): boolean {
+    const { replica, session, stealing } = this.#options
+    return (
+      replica.due.readyCount + stealing.wantedCount > 0 ||
+      this.#lanes.isFilling ||
+      this.#backlog.readsMax !== undefined ||
+      this.waitsForResources ||
+      this.#asking.hasPermittedWaiter ||
+      session.hasAwaitedResult
+    )
+  }
+
   /** Must be called at the start of each pass. */
   begin(term: number): void {
     const { due } = this.#options.replica
     for (const queues of this.#resources) queues.begin(due, this.#backlog.readsMax)
     this.#options.limits.begin(term)
+    this.#sweepAsking()
     this.#handshakes?.begin(this.#options.clock.monotonicMs())
     this.isWaitingItsTurn = false
   }
 
   /** Must be called once the plan of a proposed entry has been settled. */
   settle(): void {
-    this.#options.limits.permits?.settle()
-    this.#handshakes?.settleGrants()
-    for (const queues of this.#resources) queues.settleGrants(this.#options.replica.due)
+    const isAsking = (key: string): boolean => this.#asking.has(key) || this.#stolen.has(key)
+    this.#sweepAsking()
+    this.#options.limits.permits?.held.settle()
+    this.#handshakes?.settleGrants(isAsking)
+    for (const queues of this.#resources) queues.settleGrants(this.#options.replica.due, isAsking)
+  }
+
+  #sweepAsking(): void {
+    this.#asking.sweep()
+    this.#stolen.sweep()
   }
 
   /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in passes. */
@@ -165,37 +215,54 @@ export class GrantPlanner {
         this.#resources.some((one) => one.hasWaitLists) ||
         this.#archiveWait.isInUse ||
         (this.#handshakes?.waitingCount ?? 0) > 0
-      if (due.readyCount === 0 && !mayRelease) return undefined
+      if (due.readyCount + this.#asking.size === 0 && !mayRelease) return undefined
     }
     this.#archiveWait.expire(asOfMs)
     this.#releaseParked()
     this.#lanes.fill(asOfMs)
-    if (due.readyCount === 0) return undefined
-    this.#routeWorkerTasks(asOfMs)
-    // If priorities compete, the first slots may belong to other shards, so look at all of them.
-    const isContested = due.readyCount > 0 && this.#localLanes.begin(startedMs)
-    const wanted = isContested ? Infinity : due.readyCount
-    const slots = this.#options.slots.reserve(Math.min(grantsPerEntryMax, wanted))
-    this.#slotCount += slots
-    this.isWaitingItsTurn = slots === 0
-    if (slots === 0) return undefined
+    const room = grantsPerEntryMax - this.#asking.size
+    const tasks = this.#asking.takePermitted(asOfMs)
+    if (due.readyCount > 0) tasks.push(...this.#takeForSlots(room, asOfMs, startedMs))
     const granted: TaskRecord[] = []
     const expired: string[] = []
-    for (const task of this.#takeStartable(this.#localLanes, slots, asOfMs)) {
+    for (const task of tasks) {
+      this.#options.limits.spendPermit(task, asOfMs)
       // This check must match the machine's. A task that the machine refuses
       // to expire would come back here for ever.
       if (isTooLateToStart(task, asOfMs, due.machine.level)) expired.push(task.key)
       else granted.push(task)
     }
+    this.#releaseSlots(expired.length)
+    return mergePlans([this.#planExpiry(expired), this.#planLeases(granted, startedMs)])
+  }
+
+  /**
+   * Reserves a slot for each of up to `limit` ready tasks. Returns those that need nothing else,
+   * and lets the others ask for their permits.
+   */
+  #takeForSlots(limit: number, asOfMs: number, startedMs: number): TaskRecord[] {
+    const { replica } = this.#options
+    this.#routeWorkerTasks(asOfMs)
+    // If priorities compete, the first slots may belong to other shards, so look at all of them.
+    const isContested = replica.due.readyCount > 0 && this.#localLanes.begin(startedMs)
+    const wanted = isContested ? Infinity : replica.due.readyCount
+    const slots = this.#options.slots.reserve(Math.min(limit, wanted))
+    this.#slotCount += slots
+    this.isWaitingItsTurn = slots === 0
+    if (slots === 0) return []
+    const taken = this.#takeStartable(this.#localLanes, slots, asOfMs)
     // A stored timer may not say that its task is a job. Such a job was only recognised above.
     this.#routeWorkerTasks(asOfMs)
-    this.#releaseSlots(slots - granted.length)
-    return mergePlans([this.#planExpiry(expired), this.#planLeases(granted, startedMs)])
+    this.#releaseSlots(slots - taken.length)
+    const startable = this.#asking.add(taken, asOfMs)
+    if (startable.length < taken.length) this.#leader.onGrant(startedMs)
+    return startable
   }
 
   /** Plans the grants for the nodes that have asked to steal work. */
   planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
-    const { hosts, pauses, stealing } = this.#options
+    const { hosts, limits, stealing } = this.#options
+    const reports = stealing.reports.plan()
     const take = (count: number): TaskRecord[] => {
       this.#handshakes?.beginRemote(count)
       this.#remoteLanes.begin(startedMs)
@@ -204,12 +271,16 @@ export class GrantPlanner {
       hosts.markRemote(taken)
       return taken
     }
-    return stealing.plan(asOfMs, take, (task) => {
+    if (this.#stolen.size === 0) this.#stolen.add(stealing.takeWanted(take), asOfMs, true)
+    if (this.#stolen.isAwaitingAnswer) return reports
+    const tasks = this.#stolen.takePermitted(asOfMs, stealing.wantedCount)
+    for (const task of tasks) limits.spendPermit(task, asOfMs)
+    const grants = stealing.plan(asOfMs, tasks, (task) => {
       for (const queues of this.#resources) queues.carryOver(task)
       hosts.markRemote([task])
-      const { queue, extra } = task.definition
-      return pauses.pausedScopeOf(task.key, queue, extra?.concurrencyKey) === undefined
+      return this.#findPause(task) === undefined
     })
+    return mergePlans([reports, grants])
   }
 
   planWaitTimeouts(asOfMs: number): WorkPlan | undefined {
@@ -218,8 +289,8 @@ export class GrantPlanner {
 
   audit(isFull: boolean): void {
     const { limits, replica } = this.#options
-    assert(this.#slotCount === 0, 'DISPATCH-2: a pass uses or returns the slots that it reserves')
-    replica.due.audit(isFull)
+    assert(this.#slotCount === this.#asking.size, 'DISPATCH-2: a reserved slot is used or returned')
+    replica.due.audit(isFull, this.#asking.size + this.#stolen.size)
     limits.audit(isFull)
     this.#handshakes?.audit()
     for (const queues of this.#resources) queues.audit(replica.due, isFull)
@@ -255,6 +326,7 @@ export class GrantPlanner {
     const { session, replica } = this.#options
     const { sessionId } = session
     const keys = tasks.map((task) => task.key)
+    const isAwaited = tasks.map((task) => this.#isPartOfBacklog(task))
     this.#leader.onGrant(startedMs)
     const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
     const settle: WorkPlan['settle'] = (error, [, outcome]) => {
@@ -269,13 +341,26 @@ export class GrantPlanner {
       session.recordRenewal(startedMs)
       for (const position of outcome.granted ?? []) {
         const task = due.machine.readTask(keys[position] ?? '')
-        if (task !== undefined) session.start(task, due.machine)
+        if (task === undefined) continue
+        session.start(task, due.machine)
+        if (isAwaited[position] === true) session.markAwaited(task.number)
       }
     }
     return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
   }
 
-  #park(task: TaskRecord, waitList: string): void {
+  /** Returns whether other tasks probably wait for the result of a taken task. */
+  #isPartOfBacklog({ key, definition }: TaskRecord): boolean {
+    const { lanes } = this.#options.replica.due
+    const isOrdered = definition.extra?.orderingKey !== undefined
+    return lanes.wasReleased(key) || (isOrdered && lanes.parkedCount(orderWaitList) > 0)
+  }
+
+  #findPause({ key, definition: { queue, extra } }: TaskRecord): string | undefined {
+    return this.#options.pauses.pausedScopeOf(key, queue, extra?.concurrencyKey)
+  }
+
+  #park(task: TaskRecord, waitList: string, asOfMs: number): void {
     const { limits, hosts, replica } = this.#options
     // A task whose permit has lapsed comes from the head of its line, and returns there.
     const joinsLine =
@@ -286,6 +371,7 @@ export class GrantPlanner {
       needsHandshake || hosts.describeOpenBreaker(waitList) === ''
     limits.park(task, overflow ?? waitList, lacksConnection)
     this.#leader.advancer.noteParked(task)
+    this.#waitTimeouts.note(task, waitList, asOfMs)
   }
 
   /**
@@ -301,26 +387,18 @@ export class GrantPlanner {
       if (waitList === undefined) taken.push(task)
       else {
         parked.push(task)
-        this.#park(task, waitList)
-        this.#waitTimeouts.note(task, waitList, asOfMs)
+        this.#park(task, waitList, asOfMs)
       }
       return waitList === undefined
     }
     const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
-    const { view, permits } = this.#options.limits
-    const requestWindow = view.namespaces.size > 0 ? permits?.requestWindow : undefined
-    requestWindow?.begin()
+    laneSet.takeAfterRefusals(slots, asOfMs, admit)
     let batchSize = firstBatchSize
     let isExhausted = false
     let bytes = 0
     const hasTime = (): boolean => this.#fitsPass('others', parked.length, bytes) && !isOverBudget()
     while (taken.length < slots && hasTime()) {
-      const count = Math.min(
-        batchSize,
-        slots - taken.length,
-        requestWindow?.remaining(taken.length) ?? slots,
-      )
-      if (count <= 0) break
+      const count = Math.min(batchSize, slots - taken.length)
       const some = laneSet.take(count, slots - taken.length, asOfMs)
       isExhausted = some.length === 0
       if (isExhausted) break
@@ -334,10 +412,8 @@ export class GrantPlanner {
       }
       for (const key of behind.toReversed()) due.putBackReady(key, asOfMs)
     }
-    requestWindow?.end(taken.length)
-    // A pass also ends early at a record on disk, or when its window of permit requests is full.
-    const isMostlyBlocked = parked.length >= firstBatchSize * Math.max(1, taken.length)
-    if (isMostlyBlocked || !hasTime()) laneSet.noteSorting(parked)
+    // A pass also ends early at a record on disk.
+    if (isMostlyBlocked(parked.length, taken.length) || !hasTime()) laneSet.noteSorting(parked)
     laneSet.takeBelowSorting(slots - taken.length, asOfMs, admit)
     // More tasks may be ready than one pass examines, or other shards may not use their slots.
     const hasMore = laneSet.end() || !isExhausted
@@ -349,21 +425,19 @@ export class GrantPlanner {
   /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
   #routeWorkerTasks(asOfMs: number): void {
     const { due } = this.#options.replica
-    const { work, pauses, clock } = this.#options
+    const { work, clock } = this.#options
     for (let count = 0, bytes = 0; this.#fitsPass('jobs', count, bytes); count += 1) {
       const [task] = due.takeWork(1, asOfMs)
       if (task === undefined) return
       bytes += contentBytes(task)
       this.#backlog.noteRead(task)
-      const { queue, extra } = task.definition
       const waitList =
-        pauses.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
+        this.#findPause(task) ??
         this.#archiveWait.waitListFor(task, asOfMs) ??
         this.#overflow.divert(task)
       this.#leader.advancer.noteParked(task)
       if (waitList === undefined) work.park(task)
-      else this.#park(task, waitList)
-      if (waitList !== undefined) this.#waitTimeouts.note(task, waitList, asOfMs)
+      else this.#park(task, waitList, asOfMs)
     }
     this.#options.wakeAt(clock.wallMs() + 1)
   }
@@ -396,4 +470,9 @@ export class GrantPlanner {
       : parkedPerPassMax
     return parkedCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerPassMax
   }
+}
+
+/** Returns whether a pass has met so many blocked tasks that it is probably sorting a backlog. */
+function isMostlyBlocked(blockedCount: number, startedCount: number): boolean {
+  return blockedCount >= firstBatchSize * Math.max(1, startedCount)
 }

@@ -16,8 +16,9 @@ interface LaneFillerOptions extends Pick<LeaderContext, 'due' | 'clock' | 'wakeA
 }
 
 export class LaneFiller {
+  /** Whether due timers are left, for which a further batch is scheduled. */
+  isFilling = false
   private readonly options: LaneFillerOptions
-  private isFilling = false
 
   constructor(options: LaneFillerOptions) {
     this.options = options

@@ -122,6 +122,11 @@ export class LeaderScheduler {
     return this.grants.waitsForResources
   }
 
+  /** True if tasks that are due already wait for the next pass (PEAK-9). */
+  get hasBacklog(): boolean {
+    return this.grants.hasBacklog || this.options.replica.due.schedules.lanes.size > 0
+  }
+
   /** True if workers wait for this shard's tasks, or for its answers. */
   get hasWorkers(): boolean {
     return this.options.work.isAwaited

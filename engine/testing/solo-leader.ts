@@ -58,6 +58,7 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     passGapMsMax: Infinity,
     warn: () => {},
     onMismatch: (message) => assert.fail(message),
+    requestPass: () => {},
     wakeAt: () => {},
     ...own,
   })

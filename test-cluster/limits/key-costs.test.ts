@@ -1,5 +1,5 @@
 // Counts what limits on many keys cost while their tasks wait for something else. A failure means
-// that a start gets dearer as more customers wait or run, or that pacing leaves tasks waiting.
+// that a start gets dearer as more customers wait or run, or that asking leaves tasks waiting.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -71,7 +71,7 @@ for (const [scarce, hostCount, webhook] of [
     }))
 }
 
-test('LIMIT-37: tasks need one permit each although their shards seldom have a turn', (t) => {
+test('LIMIT-34: tasks need one permit each although their shards seldom have a turn', (t) => {
   const options = { ...oneNode, shards: 4, webhook: { concurrency: 16 } }
   return playScene({ ...options, answer: () => ({ delayMs: 800 }) }, async (scene) => {
     const count = 480
@@ -87,7 +87,7 @@ for (const [kind, defaultKeyLimit] of [
   ['slot', oneAtATime],
   ['token', { maxDispatchesPerSecond: 2, maxBurstSize: 1 }],
 ] as const) {
-  test(`LIMIT-37: a permit is not renewed while a more urgent task waits for its ${kind}`, () => {
+  test(`an urgent task soon gets its key's ${kind} on a full node`, () => {
     const options = { ...oneNode, shards: 4, webhook: { concurrency: 16 } }
     const answer = (url: string) => ({ delayMs: url.includes('urgent') ? 10 : 800 })
     return playScene({ ...options, answer }, async (scene) => {
@@ -109,7 +109,7 @@ for (const [kind, defaultKeyLimit] of [
   })
 }
 
-test('passed turns keep permits from piling up, and leave other queues their share', (t) => {
+test('a queue with many busy hosts hoards no permits, and leaves other queues their turns', (t) => {
   const options = { ...oneNode, shards: 1, webhook: { concurrency: 64, connectionsPerOrigin: 2 } }
   let answerCount = 0
   const answer = () => ({ delayMs: 300 + ((37 * answerCount++) % 400) })
@@ -132,10 +132,10 @@ test('passed turns keep permits from piling up, and leave other queues their sha
       }))
       await scene.awaitArrivals(queue, 60)
       const count = scene.requests('t').length - before
-      assert.ok(count < 200, `${count} tasks started beside the 60 of ${queue}`)
+      assert.ok(count < 120, `${count} tasks started beside the 60 of ${queue}`)
     }
     const unspent = Math.max(...mock.calls.map(({ arguments: [report] }) => report.unspentCount))
-    assert.ok(unspent < 350, `${unspent} unspent permits`)
+    assert.ok(unspent <= 64, `${unspent} unspent permits`)
   })
 })
 

@@ -199,7 +199,7 @@ class RigShard {
     this.clock.after(commitMs, () => {
       this.#isStepping = false
       for (const key of keys) this.#start(key)
-      limits.permits?.settle()
+      limits.permits?.held.settle()
     })
   }
 

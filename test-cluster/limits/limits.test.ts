@@ -177,6 +177,7 @@ test('an answer that is late, or from a deposed coordinator, is ignored (LIMIT-5
   const link = new CoordinatorLink({
     clock,
     uses: new ScopeUses(limits.view, due),
+    silence: { sinceMs: Infinity },
     send: () =>
       new Promise(
         (resolve) => (answer = (term) => resolve({ ...refusal, isAccepted: true, term })),

@@ -15,7 +15,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'first-key-has-all-turns',
     rule: 'READY-5',
     file: 'engine/dispatch/lanes/fair-queue.ts',
-    find: 'place.flow.turns.charge(place, place.weight)',
+    find: 'flow.turns.charge(place, place.weight)',
     replace: '',
     effect: 'a tenant with a hundred thousand due tasks makes all others wait for them',
   },

@@ -212,6 +212,22 @@ export const peakMutants: readonly Mutant[] = [
     effect: 'the backfill takes the time of late tasks',
   },
   {
+    id: 'steady-load-never-batches',
+    rule: 'PEAK-9',
+    file: 'engine/dispatch/pass/wakeup-scheduler.ts',
+    find: 'batchMs === 0 ||',
+    replace: 'true ||',
+    effect: 'a few hundred tasks a second saturate the thread',
+  },
+  {
+    id: 'awaited-result-waits-for-batch',
+    rule: 'PEAK-9',
+    file: 'engine/dispatch/executors/executor-session.ts',
+    find: 'this.hasAwaitedResult ||= running.isAwaited',
+    replace: '',
+    effect: 'tasks that run one at a time crawl on a busy node',
+  },
+  {
     id: 'rest-of-queue-forgotten',
     rule: 'HOST-11',
     file: 'raft/host/applier.ts',

@@ -15,7 +15,7 @@ type Damage = (shard: RunningShard, key: string) => void
 
 /** Each damage is listed under the assertion that it breaks. `key` is a task in a line. */
 const damages: Record<string, Damage> = {
-  'a pass leases or returns the tasks that it takes': ({ local }, key) => {
+  'a taken task is leased or returned': ({ local }, key) => {
     local.replica.due.takeTask(key, Infinity)
   },
   'a due task is queued': ({ local }, key) => local.replica.due.lanes.leave(key),

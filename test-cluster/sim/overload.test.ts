@@ -4,8 +4,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { loadLimits } from '#engine/kernel/load/load-limits'
 import type { SchedNode } from '#engine/node/node'
 import { type Load, type LoadOptions, playLoad } from './loads.ts'
+import { playScene } from './scene.ts'
 import { duration } from './workload/wire.ts'
 
 /** This node is saturated by a few hundred tasks a second. */
@@ -34,6 +36,47 @@ test('a burst beside calls uses the thread despite slow syncs, and the calls sta
   const seen = JSON.stringify({ fast, slow })
   assert.ok(slow.startsPerSecond > 0.6 * fast.startsPerSecond, seen)
   assert.ok(Math.max(fast.callP99Ms, slow.callP99Ms) < 100, seen)
+})
+
+test('PEAK-9: a steady load shares passes long before it saturates the thread', () =>
+  playLoad({ ...small, shards: 16, keys: 1_000, keyLimit: 32, cpuSlowdown: 3 }, async (load) => {
+    const seen = await load.produce({ perSecond: 200, seconds: 6, awaits: false, isSpread: true })
+    assert.ok(seen.utilization < 0.6 && seen.delayP99Ms < 500, JSON.stringify(seen))
+  }))
+
+const chains = {
+  'a limit': { queue: 'serial' },
+  "a key's limit": { queue: 'customers', concurrencyKey: 'c' },
+  'an ordering key': { orderingKey: 'o', taskId: '' },
+}
+
+for (const [name, task] of Object.entries(chains)) {
+  test(`PEAK-9: tasks that ${name} runs one at a time are as fast on a busy node`, () =>
+    playScene({ nodes: 1, replicationFactor: 1, shards: 4 }, async (scene) => {
+      const one = { maxConcurrentDispatches: 1 }
+      await scene.call('CreateQueue', { queue: { queueId: 'serial', rateLimit: one } })
+      await scene.call('CreateQueue', { queue: { queueId: 'customers', defaultKeyLimit: one } })
+      const measureMs = async (utilization: number): Promise<number> => {
+        for (const machine of scene.cluster.machines) machine.utilization = utilization
+        const before = scene.requests().length
+        await scene.createTasks(`at${utilization}`, 100, { ...task, delay: duration(5_000) })
+        await scene.waitUntil(() => scene.requests().length === before + 100)
+        const starts = scene.requests().slice(before)
+        return (starts.at(-1)?.fromMs ?? Infinity) - (starts[0]?.fromMs ?? 0)
+      }
+      const [idleMs, busyMs] = [await measureMs(0), await measureMs(0.6)]
+      assert.ok(busyMs < idleMs + 2 * loadLimits.batchMsMax, `${busyMs} ms instead of ${idleMs}`)
+    }))
+}
+
+test('a machine that is three times slower clears a limited peak at a third of the rate', async () => {
+  const options = { ...small, shards: 4, keys: 1_000, keyLimit: 32, webhook: { batchSize: 32 } }
+  const measureWork = async (cpuSlowdown: number): Promise<number> => {
+    const seen = await playLoad({ ...options, cpuSlowdown }, (load) => load.burst(3_000))
+    return seen.startsPerSecond * cpuSlowdown
+  }
+  const [fast, slow] = [await measureWork(1), await measureWork(3)]
+  assert.ok(slow > 0.8 * fast, `${slow} instead of ${fast}`)
 })
 
 test('PEAK-1: a backlog that leaves the nodes idle postpones nothing and slows no producer', () =>

@@ -9,7 +9,7 @@ import type { RaftGroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { BucketStore } from './bucket-store.ts'
 import { Ledger } from './ledger.ts'
-import { classifyScope, type LimitView } from '../limits/limit-view.ts'
+import type { LimitView } from '../limits/limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from '../limits/permit-calls.ts'
 import { PermitQueue } from './permit-queue.ts'
 import { ShardAccount } from './shard-account.ts'
@@ -74,7 +74,6 @@ export class Coordinator {
     const account = this.#accounts.get(report.shard as RaftGroupId)
     if (account?.accept(report) !== true) return refusal
     this.#clockMs = Math.max(this.#clockMs, report.clockMs)
-    this.#noteUrgentKeys(report)
     this.#grant()
     const answer = { ...account.buildAnswer(report), term: this.#options.term }
     this.#followUp()
@@ -111,16 +110,6 @@ export class Coordinator {
     const accounts = [...this.#accounts.values()]
     this.#ledger.auditScopes([this.#queue, ...accounts].flatMap((holder) => holder.listUses()))
     for (const account of accounts) account.audit()
-  }
-
-  /** Tells the shards whose unspent permits may hold up a more urgent task (LIMIT-37). */
-  #noteUrgentKeys({ lines }: PermitReport): void {
-    for (const { priority, count, scopes } of lines) {
-      if (priority === 0 || count === 0) continue
-      const scope = scopes.find((one) => classifyScope(one) === 'KEY')
-      if (scope === undefined || this.#ledger.countUnspent(scope) === 0) continue
-      for (const account of this.#accounts.values()) account.noteUrgentKey(scope, priority)
-    }
   }
 
   #grant(): void {

@@ -29,7 +29,6 @@ export class ShardAccount implements LineOwner {
   readonly #uses = new Map<LimitScope, ScopeUse>()
   readonly #lines = new Map<number, QueuedLine>()
   readonly #grants = new Map<number, PermitGrant>()
-  readonly #urgentKeys = new Map<LimitScope, number>()
   #dismissed: number[] = []
   #unspentCount = 0
   #last = { term: 0, sequence: 0 }
@@ -62,13 +61,6 @@ export class ShardAccount implements LineOwner {
   dismiss({ id }: QueuedLine): void {
     this.#lines.delete(id)
     this.#dismissed.push(id)
-  }
-
-  /** The shard need not be called for this, because it renews permits only after an answer. */
-  noteUrgentKey(scope: LimitScope, priority: number): void {
-    const mayHoldPermit = this.#grants.size > 0 || (this.#uses.get(scope) ?? unused).unspent > 0
-    if (mayHoldPermit && priority > (this.#urgentKeys.get(scope) ?? 0))
-      this.#urgentKeys.set(scope, priority)
   }
 
   /** Takes in a report. Returns false if it is outdated, or if an earlier one is missing. */
@@ -116,9 +108,7 @@ export class ShardAccount implements LineOwner {
     const ramps = [...scopes]
       .map((scope) => [scope, this.#ledger.measureRampMs(scope)] as const)
       .filter(([, rampMs]) => rampMs > 0)
-    const urgentKeys = [...this.#urgentKeys]
-    if (urgentKeys.length > 0) this.#urgentKeys.clear()
-    return { isAccepted: true, grants, dismissed, blockers, ramps, urgentKeys }
+    return { isAccepted: true, grants, dismissed, blockers, ramps }
   }
 
   /** Stops serving a shard that does not answer, and takes back what it has not fetched. */

@@ -48,6 +48,7 @@ interface Running {
   readonly run: RunningAttempt
   /** True once the attempt has lost its lease. Its result is then reported only if it succeeds. */
   isRevoked: boolean
+  isAwaited: boolean
 }
 
 interface PendingResult extends AttemptResult {
@@ -124,6 +125,8 @@ export class ExecutorSession {
    * may name leases that were already released or granted again.
    */
   settledCount = 0
+  /** Whether other tasks wait for one of the results that have yet to be reported (PEAK-9). */
+  hasAwaitedResult = false
   /** While this node leads the shard, its planner learns here that an attempt has succeeded. */
   onSuccess: ((key: string, token: number) => void) | undefined
 
@@ -191,6 +194,12 @@ export class ExecutorSession {
     const prepared = this.prepare(task, shard)
     if ('outcome' in prepared) this.finish(number, lease.token, prepared)
     else this.run(task, lease.token, prepared, failedNodes)
+  }
+
+  /** Notes that other tasks wait for the result of this running attempt. */
+  markAwaited(task: number): void {
+    const running = this.running.get(task)
+    if (running !== undefined) running.isAwaited = true
   }
 
   /** Builds the task's attempt, or returns a report that says why it must not be sent. */
@@ -272,6 +281,7 @@ export class ExecutorSession {
         this.options.onResult()
         return
       }
+      this.hasAwaitedResult ||= running.isAwaited
       if (judged.outcome === 'SUCCEEDED') this.onSuccess?.(key, token)
       if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
       this.finish(number, token, snoozeIfUnsent(task, judged), key)
@@ -279,7 +289,7 @@ export class ExecutorSession {
     const { group, egress } = this.options
     const run = egress?.start({ group, task, attempt, failedNodes, send }, done) ?? send(done)
     // The callback above can use `running`, because `start` never calls it synchronously.
-    const running: Running = { token, run, isRevoked: false }
+    const running: Running = { token, run, isRevoked: false, isAwaited: false }
     this.running.set(number, running)
     this.options.onStart?.(task)
   }
@@ -357,6 +367,7 @@ export class ExecutorSession {
       count += 1
       bytes += resultBytes + error.length + response.length
     }
+    this.hasAwaitedResult &&= count < this.results.length
     return { results: this.results.splice(0, count), bytes }
   }
 

@@ -89,25 +89,11 @@ export class WorkStealingSource {
     return new Promise((resolve, reject) => this.calls.add({ request, resolve, reject }, timeoutMs))
   }
 
-  /** Divides the backlog among the requesting nodes in proportion to their free slots. */
-  plan(asOfMs: number, take: Take, move: Move = () => true): WorkPlan | undefined {
-    const reports = this.reports.plan()
-    if (this.calls.size === 0) return reports
-    const calls = this.calls.takeAll()
-    const wanted = calls.reduce((sum, { request }) => sum + request.count, 0)
-    const given = Math.min(this.countSurplus(), wanted, stealLimits.grantsPerEntryMax)
-    const moving = new Set<string>()
-    const grants = calls.map((call) => {
-      const part = wanted === 0 ? 0 : Math.ceil((given * call.request.count) / wanted)
-      const offered = this.findOffered(call.request, moving, asOfMs)
-      const tasks = { taken: this.takeUpTo(part, take), offered, moved: offered.filter(move) }
-      return this.planGrant(call, tasks, asOfMs)
-    })
-    return mergePlans([reports, ...grants])
-  }
-
-  private takeUpTo(count: number, take: Take): TaskRecord[] {
+  /** Takes the tasks that the waiting calls ask for, as far as this node cannot run them. */
+  takeWanted(take: Take): TaskRecord[] {
     const tasks: TaskRecord[] = []
+    if (this.calls.size === 0) return tasks
+    const count = Math.min(this.countSurplus(), this.wantedCount, stealLimits.grantsPerEntryMax)
     let bytes = 0
     while (tasks.length < count && bytes < stealLimits.answerBytesMax) {
       const some = take(Math.min(count - tasks.length, stealLimits.tasksPerSizeCheck))
@@ -116,6 +102,31 @@ export class WorkStealingSource {
       tasks.push(...some)
     }
     return tasks
+  }
+
+  /** The number of tasks for which the requesting nodes have free slots. */
+  get wantedCount(): number {
+    return countWanted(this.calls.list())
+  }
+
+  /** Answers all calls, and divides the tasks in proportion to the nodes' free slots. */
+  plan(
+    asOfMs: number,
+    tasks: readonly TaskRecord[],
+    move: Move = () => true,
+  ): WorkPlan | undefined {
+    if (this.calls.size === 0) return undefined
+    const calls = this.calls.takeAll()
+    const wanted = countWanted(calls)
+    const left = [...tasks]
+    const moving = new Set<string>()
+    const grants = calls.map((call) => {
+      const part = wanted === 0 ? 0 : Math.ceil((tasks.length * call.request.count) / wanted)
+      const offered = this.findOffered(call.request, moving, asOfMs)
+      const granted = { taken: left.splice(0, part), offered, moved: offered.filter(move) }
+      return this.planGrant(call, granted, asOfMs)
+    })
+    return mergePlans(grants)
   }
 
   /** Returns the offered tasks that can move. Two nodes may ask for the same one. */
@@ -172,6 +183,10 @@ export class WorkStealingSource {
       },
     }
   }
+}
+
+function countWanted(calls: readonly StealCall[]): number {
+  return calls.reduce((sum, { request }) => sum + request.count, 0)
 }
 
 /** Returns whether the task's start deadline or maximum age forbids another grant. */

@@ -41,8 +41,8 @@ export class HandshakeWaits implements StartCondition {
   readonly #warmed = new Set<ColdHost>()
   /** The number of keys in `#hosts` at the last sweep, plus those added since. */
   #keyCount = 0
-  /** The cold origins of the grants that are planned or proposed. */
-  readonly #planned: string[] = []
+  /** The cold origins of the grants that are planned or proposed, by task key. */
+  readonly #planned = new Map<string, string>()
   #nowMs = 0
   #isRemote = false
 
@@ -93,16 +93,24 @@ export class HandshakeWaits implements StartCondition {
     const origin = this.#findColdOrigin(task, asOfMs)
     if (origin === undefined) return
     this.#backlog.reserve(origin)
-    this.#planned.push(origin)
+    this.#planned.set(task.key, origin)
   }
 
   /** Called when the entry with the grants is settled. The executor counts those that started. */
-  settleGrants(): void {
-    for (const origin of this.#planned.splice(0)) this.#backlog.release(origin)
+  settleGrants(isAsking: (key: string) => boolean = () => false): void {
+    for (const key of this.#planned.keys()) if (!isAsking(key)) this.cancelGrant(key)
+  }
+
+  cancelGrant(key: string): void {
+    const origin = this.#planned.get(key)
+    if (origin !== undefined) this.#backlog.release(origin)
+    this.#planned.delete(key)
   }
 
   audit(): void {
-    assert(this.#planned.length === 0, 'DISPATCH-2: a pass returns the handshakes that it reserves')
+    const { lanes } = this.#shard.due()
+    for (const key of this.#planned.keys())
+      assert(lanes.isTaken(key), 'DISPATCH-2: only a taken task reserves a handshake')
   }
 
   /** Releases about `limit` tasks at most. */

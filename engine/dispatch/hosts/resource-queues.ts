@@ -340,9 +340,14 @@ export class ResourceQueues {
   }
 
   audit(due: DueTasks, isFull: boolean): void {
-    const { leased, lists, of } = this
+    const { leased, planned, lists, of } = this
     assert(!this.hasReturnedTwice, 'DISPATCH-2: a connection is returned once')
-    assert(leased.size === this.outstanding.size, 'DISPATCH-2: a lease holds each used connection')
+    assert(
+      leased.size + planned.size === this.outstanding.size,
+      'DISPATCH-2: a task holds each used connection',
+    )
+    for (const { key } of planned.values())
+      assert(due.lanes.isTaken(key), 'DISPATCH-2: only a taken task reserves a connection')
     assert(
       due.lanes.countWaitLists(of.type) <= (lists?.size ?? 0),
       'DISPATCH-3: hosts know who waits',
@@ -478,15 +483,24 @@ export class ResourceQueues {
 
   /**
    * Called when the entry with the grants was applied or has failed. Releases the admissions of
-   * tasks that got no lease.
+   * tasks that got no lease, unless they are still asking for their permits.
    */
-  settleGrants(due: DueTasks): void {
-    for (const { key, admission, task } of this.planned.values()) {
+  settleGrants(due: DueTasks, isAsking: (key: string) => boolean = () => false): void {
+    for (const { key, admission, task } of this.planned.filter(({ key }) => !isAsking(key))) {
       const token = due.machine.leaseTokenOf(task)
+      this.planned.delete(key)
       if (token === undefined) this.leave(admission, 'NONE', this.monotonicMs())
       else this.leased.set(key, { key, admission, task, token })
     }
-    this.planned.clear()
+  }
+
+  /** Releases the admission of a task that gets no lease after all. */
+  cancelGrant(key: string): void {
+    const planned = this.planned.get(key)
+    if (planned === undefined) return
+    this.planned.delete(key)
+    this.leave(planned.admission, 'NONE', this.monotonicMs())
+    this.onRoom()
   }
 
   get hasWaitLists(): boolean {

@@ -306,18 +306,12 @@ export class DueTasks implements QueueListener {
 
   /**
    * Moves a taken task to a wait list, where it goes last by default. With `byAge`, it goes first
-   * if it is older than the task that is first now. With `apart`, it joins a second flow, which
-   * takes turns with all other tasks of its queue.
+   * if it is older than the task that is first now.
    */
-  park(key: string, waitList: string, place?: 'byAge' | 'apart'): void {
+  park(key: string, waitList: string, place?: 'byAge'): void {
     const task = this.#state.tasks.read(key)
     if (task === undefined) return this.lanes.forget(key)
     const position = computeParkedPosition(task)
-    if (place === 'apart') {
-      const origin = { type: 'permitted', queue: qualifyQueue(key, task.definition.queue) } as const
-      const share = { ...position.share, origin }
-      return this.lanes.park(key, waitList, { ...position, share })
-    }
     const first = place === 'byAge' ? this.peekLane(position.lane, waitList) : undefined
     const isFirst =
       first !== undefined &&
@@ -397,8 +391,8 @@ export class DueTasks implements QueueListener {
     machine.checkInvariants(({ kind, key }) => (kind === 'FIRE' ? lanes : schedules.lanes).has(key))
   }
 
-  audit(isFull: boolean): void {
-    this.lanes.audit()
+  audit(isFull: boolean, askingCount = 0): void {
+    this.lanes.audit(askingCount)
     if (!isFull) return
     this.lanes.checkInvariants()
     const [lost] = this.#listLostTasks()

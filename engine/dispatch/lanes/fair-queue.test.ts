@@ -38,20 +38,6 @@ test('a queue with many keys gets as much as one with one, and as tasks that nam
   assert.deepEqual([...counts.values()], [300, 300, 300])
 })
 
-test('a passed turn goes to a released task, and lapses once there is none', () => {
-  const lanes = new ReadyLanes()
-  const release = (key: string): void => {
-    lanes.addParked(key, 'limit|n/q', { lane: 0, share: noShare })
-    lanes.releaseKey(key)
-  }
-  for (const key of ['a', 'b', 'c']) lanes.add(key, 0, share('n/q', ''))
-  for (const key of ['x', 'y']) release(key)
-  for (let at = 0; at < 3; at += 1) lanes.prioritizePermitHolder('limit|n/q', 0)
-  assert.deepEqual([lanes.peek(0), lanes.take(0), lanes.take(0)], ['x', 'x', 'y'])
-  release('z')
-  assert.deepEqual([lanes.take(0), lanes.take(0), lanes.take(0)], ['a', 'z', 'b'])
-})
-
 test("an operator's weight counts more than the tasks' own, from the next task on", () => {
   let weight = 0
   const lanes = new ReadyLanes()

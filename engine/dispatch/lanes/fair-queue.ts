@@ -1,13 +1,15 @@
-// The tasks of one lane, in the order in which they leave it. Flows (origin.ts) take turns, within
-// a flow the fairness keys do (turns.ts), and the tasks of one key leave in the order of arrival.
+// The tasks of one lane, in the order in which they leave it. Queues take turns (turns.ts), within
+// a queue its flows do (origin.ts), and within a flow the fairness keys. The tasks of one key leave
+// in the order of arrival. Each busy host of a queue has a flow, so without the first level a queue
+// with a hundred of them would start a hundred tasks for each task of another queue.
+//
 // A task is only an id here, which is linked to its neighbours in columns that all lanes share.
 //   READY-5. While two fairness keys of a queue have waiting tasks, they are served in proportion
 //       to their weights.
 
 import { assert, defined } from '#base/assert'
 import { noId, NumberColumn, setElement } from '#base/compact/columns'
-import { keyOfOrigin, type Origin } from './origin.ts'
-import { QueueFlows } from './queue-flows.ts'
+import { keyOfOrigin, type Origin, queueOfOrigin } from './origin.ts'
 import { Rotation, type TurnTaker } from './turns.ts'
 
 /** Says with whom a task takes turns. */
@@ -38,9 +40,16 @@ interface Flow extends TurnTaker {
   readonly name: string
   readonly origin: Origin
   readonly lane: FairQueue
+  readonly queue: QueueTasks
   readonly keys: Map<string, KeyTasks>
   readonly turns: Rotation<KeyTasks>
   count: number
+}
+
+/** The tasks of one `namespace/queue`. */
+interface QueueTasks extends TurnTaker {
+  readonly name: string
+  readonly turns: Rotation<Flow>
 }
 
 /** What all lanes of a shard share. */
@@ -63,11 +72,10 @@ export class FairQueue {
   size = 0
   readonly #storage: LaneStorage
   readonly #flows = new Map<string, Flow>()
-  readonly #turns = new Rotation<Flow>()
-  /** These flows go next, without using up a turn of their own. */
-  #extraTurns: Flow[] | undefined
-  /** Few lanes need this index, so it exists only from its first use until the lane is empty. */
-  #byQueue: QueueFlows | undefined
+  readonly #queues = new Map<string, QueueTasks>()
+  readonly #turns = new Rotation<QueueTasks>()
+  /** This queue goes next, without using up a turn of its own. */
+  #extraTurn: QueueTasks | undefined
 
   constructor(waitList: string, storage: LaneStorage) {
     this.waitList = waitList
@@ -92,34 +100,37 @@ export class FairQueue {
     this.size += 1
   }
 
-  addExtraTurn(origin: Origin): void {
-    const flow = this.#flows.get(keyOfOrigin(origin))
-    if (flow !== undefined) (this.#extraTurns ??= []).push(flow)
-  }
-
-  /**
-   * Gives an extra turn to the tasks of a wanted `namespace/queue`; returns whether there are any.
-   */
+  /** Lets a wanted `namespace/queue` go next, and returns whether there is one. They take turns. */
   addExtraTurnAmong(isWanted: (queue: string) => boolean): boolean {
-    this.#byQueue ??= new QueueFlows(Array.from(this.#flows.values(), ({ origin }) => origin))
-    const origin = this.#byQueue.choose(isWanted)
-    if (origin !== undefined) this.addExtraTurn(origin)
-    return origin !== undefined
+    for (const [name, queue] of this.#queues) {
+      if (!isWanted(name)) continue
+      this.#queues.delete(name)
+      this.#queues.set(name, queue)
+      this.#extraTurn = queue
+      return true
+    }
+    return false
   }
 
   /** Returns the id whose turn it is, or `noId`. */
   first(): number {
-    return (this.#extraTurns?.at(-1) ?? this.#turns.first())?.turns.first()?.firstId ?? noId
+    return this.#findFirstKey()?.firstId ?? noId
   }
 
   /** Returns the same, and counts it as a start. The caller must then remove it. */
   takeTurn(): number {
-    const extra = this.#extraTurns?.pop()
-    const place = (extra ?? this.#turns.first())?.turns.first()
+    const place = this.#findFirstKey()
     if (place === undefined) return noId
-    place.flow.turns.charge(place, place.weight)
-    if (extra === undefined) this.#turns.charge(place.flow, 1)
+    const { flow } = place
+    flow.turns.charge(place, place.weight)
+    flow.queue.turns.charge(flow, 1)
+    if (this.#extraTurn === undefined) this.#turns.charge(flow.queue, 1)
+    this.#extraTurn = undefined
     return place.firstId
+  }
+
+  #findFirstKey(): KeyTasks | undefined {
+    return (this.#extraTurn ?? this.#turns.first())?.turns.first()?.turns.first()
   }
 
   remove(id: number): void {
@@ -132,12 +143,7 @@ export class FairQueue {
     this.size -= 1
     if (place.firstId !== noId) return
     this.#removeKey(place)
-    if (flow.count > 0) return
-    this.#turns.remove(flow)
-    this.#flows.delete(flow.name)
-    this.#byQueue?.delete(flow.origin)
-    if (this.size === 0) this.#byQueue = undefined
-    this.#extraTurns &&= this.#extraTurns.filter((one) => one !== flow)
+    if (flow.count === 0) this.#removeFlow(flow)
   }
 
   /** Moves an id ahead of the others with its fairness key, which keeps its turn. */
@@ -161,11 +167,11 @@ export class FairQueue {
 
   /** Guesses the next `count` ids that will be taken. It ignores the weights. */
   listNext(count: number): number[] {
-    const flows = this.#turns.listNext(count)
-    return flows.flatMap(({ turns }) => {
-      const places = turns.listNext(count / flows.length)
-      return places.flatMap((place) => this.#listIds(place, count / flows.length / places.length))
-    })
+    return shareAmong(this.#turns, count, (queue, ofQueue) =>
+      shareAmong(queue.turns, ofQueue, (flow, ofFlow) =>
+        shareAmong(flow.turns, ofFlow, (place, ofKey) => this.#listIds(place, ofKey)),
+      ),
+    )
   }
 
   listAll(): number[] {
@@ -197,22 +203,40 @@ export class FairQueue {
   }
 
   #addFlow(origin: Origin, isFirst: boolean): Flow {
-    const [keys, turns] = [new Map<string, KeyTasks>(), new Rotation<KeyTasks>()]
+    const queueName = queueOfOrigin(origin)
+    const queue = this.#queues.get(queueName) ?? this.#addQueue(queueName, isFirst)
     const flow = {
       name: keyOfOrigin(origin),
       origin,
       lane: this,
-      keys,
-      turns,
+      queue,
+      keys: new Map<string, KeyTasks>(),
+      turns: new Rotation<KeyTasks>(),
       count: 0,
       turnMs: 0,
       startCount: 0,
       heapIndex: -1,
     }
     this.#flows.set(flow.name, flow)
-    this.#byQueue?.add(origin)
-    this.#turns.add(flow, isFirst)
+    queue.turns.add(flow, isFirst)
     return flow
+  }
+
+  #addQueue(name: string, isFirst: boolean): QueueTasks {
+    const queue = { name, turns: new Rotation<Flow>(), turnMs: 0, startCount: 0, heapIndex: -1 }
+    this.#queues.set(name, queue)
+    this.#turns.add(queue, isFirst)
+    return queue
+  }
+
+  #removeFlow(flow: Flow): void {
+    const { queue } = flow
+    this.#flows.delete(flow.name)
+    queue.turns.remove(flow)
+    if (queue.turns.first() !== undefined) return
+    this.#queues.delete(queue.name)
+    this.#turns.remove(queue)
+    if (this.#extraTurn === queue) this.#extraTurn = undefined
   }
 
   #removeKey(place: KeyTasks): void {
@@ -243,4 +267,14 @@ export class FairQueue {
     flow.turns.add(place, isFirst)
     return place
   }
+}
+
+/** Divides `count` evenly among a rotation's next members, and lists the ids of each. */
+function shareAmong<T extends TurnTaker>(
+  rotation: Rotation<T>,
+  count: number,
+  listIds: (member: T, count: number) => number[],
+): number[] {
+  const members = rotation.listNext(count)
+  return members.flatMap((member) => listIds(member, count / members.length))
 }

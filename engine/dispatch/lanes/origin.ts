@@ -1,5 +1,5 @@
 // Says how a task came into its lane. The tasks with the same origin form a *flow*, and the flows
-// of a lane take turns (fair-queue.ts).
+// of a queue take turns (fair-queue.ts).
 
 import { queueOfWaitList } from './wait-list.ts'
 
@@ -10,14 +10,11 @@ export type Origin =
   | { readonly type: 'released'; readonly waitList: string }
   /** The same for a wait list that mixes queues, such as a pause's. Each gets its own flow. */
   | { readonly type: 'resumed'; readonly waitList: string; readonly queue: string }
-  /** It has a permit and waits for its host, apart from the tasks that have yet to ask for one. */
-  | { readonly type: 'permitted'; readonly queue: string }
 
 /** Returns a key for maps, which is never parsed. */
 export function keyOfOrigin(origin: Origin): string {
   if (origin.type === 'released') return `\n${origin.waitList}`
-  if (origin.type === 'resumed') return `${origin.queue}\n\n${origin.waitList}`
-  return origin.type === 'queue' ? origin.queue : `${origin.queue}\n`
+  return origin.type === 'queue' ? origin.queue : `${origin.queue}\n${origin.waitList}`
 }
 
 /** Returns the `namespace/queue` of a flow's tasks, or '' if they can be of several. */

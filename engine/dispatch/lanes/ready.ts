@@ -18,7 +18,7 @@ import { type RecordLoader, type RecordType, TaskAccounts } from '#machine'
 import { FairQueue, type KeyTasks, LaneStorage, noShare, type Share } from './fair-queue.ts'
 import { LaneMemory } from './lane-memory.ts'
 import { type Origin, queueOfOrigin } from './origin.ts'
-import { isWaitList, queueOfWaitList, type WaitListType, waitListTypeOf } from './wait-list.ts'
+import { isWaitList, type WaitListType, waitListTypeOf } from './wait-list.ts'
 
 export interface QueuePosition {
   readonly lane: number
@@ -62,6 +62,10 @@ export class ReadyLanes {
 
   has(key: string): boolean {
     return this.ids.find(key) !== noId || this.#taken.has(key)
+  }
+
+  isTaken(key: string): boolean {
+    return this.#taken.has(key)
   }
 
   /** Adds a key to a ready lane, unless it is already ready, taken or parked. */
@@ -227,24 +231,12 @@ export class ReadyLanes {
   parkedCount(waitList: string, queue?: string): number {
     const parked = this.#waitLists.get(waitList)
     if (parked === undefined || queue === undefined) return parked?.size ?? 0
-    return parked.sizeOf({ type: 'queue', queue }) + parked.sizeOf({ type: 'permitted', queue })
+    return parked.sizeOf({ type: 'queue', queue })
   }
 
   /** Counts the keys that a wait list has released and that are ready. */
   releasedCount(waitList: string): number {
     return this.#resumedCounts.get(waitList) ?? this.#lanes.sizeOf(releasedBy(waitList))
-  }
-
-  /**
-   * Lets one key that was released from the wait list go next in its ready lane. If the turn was
-   * that of a host's wait list, another queue gets one too. Otherwise a queue with a hundred busy
-   * hosts would start a hundred tasks for each task of the others.
-   */
-  prioritizePermitHolder(waitList: string, lane: number, from = ''): void {
-    const ready = this.#lanes.queue(lane)
-    const own = queueOfWaitList(waitList)
-    if (isWaitList(from, 'host')) ready.addExtraTurnAmong((queue) => queue !== own && queue !== '')
-    ready.addExtraTurn(releasedBy(waitList))
   }
 
   /** Lets a key of a wanted queue go next in a ready lane, and returns whether there is one. */
@@ -319,13 +311,14 @@ export class ReadyLanes {
     return [...this.#taken.keys()].reverse()
   }
 
-  audit(): void {
+  /** `askingCount` tasks may stay taken, because they wait for a coordinator's answer. */
+  audit(askingCount: number): void {
     assert(
       this.#strayKey === undefined,
       'READY-1: only a taken key is parked',
       () => this.#strayKey,
     )
-    assert(this.#taken.size === 0, 'DISPATCH-1: a pass leases or returns the tasks that it takes')
+    assert(this.#taken.size === askingCount, 'DISPATCH-1: a taken task is leased or returned')
     assert(this.size + this.#parkedCount === this.ids.size, 'DISPATCH-1: a key is ready or parked')
   }
 

@@ -51,6 +51,9 @@ export class LimitView {
   private weights: ReadonlyMap<LimitScope, number> = new Map()
   private hosts: ReadonlySet<LimitScope> = new Set()
   private connections: ReadonlyMap<string, ConnectionSetting> = new Map()
+  /** Handing out one permit looks up the same scope half a dozen times. */
+  private lastScope: LimitScope | undefined
+  private lastLimit: ScopeLimit | undefined
 
   constructor(source: { readonly table: () => ResourceReader }) {
     this.table = source.table
@@ -126,6 +129,12 @@ export class LimitView {
 
   limitOf(scope: LimitScope): ScopeLimit | undefined {
     this.refresh()
+    if (scope !== this.lastScope) this.lastLimit = this.findLimit(scope)
+    this.lastScope = scope
+    return this.lastLimit
+  }
+
+  private findLimit(scope: LimitScope): ScopeLimit | undefined {
     // The key begins after the second slash. It may contain slashes, but namespace and queue
     // cannot.
     const keyAt = scope.indexOf('/', scope.indexOf('/') + 1)
@@ -146,6 +155,7 @@ export class LimitView {
     const table = this.table()
     if (table.generation === this.generation) return
     this.generation = table.generation
+    this.lastScope = undefined
     const queues = new Map<string, QueueLimits>()
     for (const { key, value } of table.list('queue')) {
       const { rateLimit, defaultKeyLimit, slowStart } = apiCodec('Queue').decode(value)
@@ -234,9 +244,4 @@ export function classifyScope(scope: string): ScopeType {
 /** Converts a circuit breaker's name, `namespace/host`, to the host's limit scope. */
 export function toHostScope(host: string): LimitScope {
   return host.replace('/', '//')
-}
-
-/** Returns whether a line shares none of its scopes with other concurrency keys. */
-export function hasOnlyKeyLimit({ queue }: TaskLine, scopes: readonly LimitScope[]): boolean {
-  return scopes.every((scope) => scope.startsWith(`${queue}/`))
 }

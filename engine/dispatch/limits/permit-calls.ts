@@ -24,11 +24,9 @@ export const permitLimits = {
   unspentMax: 1_000,
   /** A permit is given back if its task has not started after this time. */
   validMs: 2_000,
-  /** A task that only waits for its shard's turn may renew its permit for this long (LIMIT-37). */
-  renewableMs: 8_000,
   /** A permit waits at least this long for a worker. */
   offeredMs: 100,
-  /** A worker's free slot waits this long for the coordinator's answer. */
+  /** A free slot, of a worker or of a node, waits this long for the coordinator's answer. */
   askMs: 500,
 } as const
 
@@ -93,9 +91,4 @@ export interface PermitAnswer {
   /** What holds back the reported lines that still wait. */
   readonly blockers: readonly (readonly [number, Blocker])[]
   readonly ramps: PermitReport['ramps']
-  /**
-   * The keys of the shard's unspent permits for which urgent tasks have asked, with their highest
-   * priority (LIMIT-37).
-   */
-  readonly urgentKeys?: readonly (readonly [LimitScope, number])[]
 }

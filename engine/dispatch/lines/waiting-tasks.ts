@@ -205,6 +205,14 @@ export class WaitingTasks {
     return this.#lines.has(nameLine(task))
   }
 
+  /** Returns whether the task's line holds a task that must start before it. */
+  hasOlderTask(task: TaskRecord): boolean {
+    const first =
+      this.#lines.size === 0 ? undefined : this.#lines.get(nameLine(task))?.tasks.first()
+    if (first === undefined) return false
+    return (first.dueMs - task.nextAttemptAtMs || first.number - task.number) < 0
+  }
+
   /** Returns the account that a new line for this task would be charged to. */
   findAccount(task: TaskRecord): MemoryAccount {
     const { definition } = task

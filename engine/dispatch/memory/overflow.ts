@@ -29,6 +29,13 @@ export class Overflow implements StartCondition, MemoryPool {
   /** A task that can start at once needs no line, so it never waits here. */
   waitListFor(): undefined {}
 
+  /** Returns whether earlier tasks of a taken task's line may be on an overflow list. */
+  holdsBack(task: TaskRecord): boolean {
+    if (this.#capped.size === 0) return false
+    if (this.#capped.has(this.#due().lanes.releasedFrom(task.key))) return false
+    return this.#countOverflow(this.#waiting.findAccount(task)) > 0
+  }
+
   /** Returns the list on which a taken task must wait instead of joining its line, if any. */
   divert(task: TaskRecord): string | undefined {
     if (this.#capped.size > 0 && this.#capped.has(this.#due().lanes.releasedFrom(task.key))) {

@@ -45,6 +45,10 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
     return taken?.call
   }
 
+  list(): Call[] {
+    return this.waiting.map(({ call }) => call)
+  }
+
   takeAll(): Call[] {
     for (const { timer } of this.waiting) timer.cancel()
     return this.waiting.splice(0).map(({ call }) => call)

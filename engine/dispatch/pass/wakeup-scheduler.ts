@@ -1,6 +1,9 @@
 // Runs the leader schedulers of all shards from one loop, when something has changed or a
 // task is due. Node's timers fire up to 1 ms early and overflow at 2^31 ms, so a scheduler rechecks
 // the clock when it wakes, and no sleep is longer than `sleepMaxMs`.
+//   PEAK-9. The busier the thread is, the longer newly due tasks and results wait for others with
+//       which they can share a pass. A backlog never waits for that. It fills its passes anyway,
+//       and if its tasks run one after another, each wait would lower their rate.
 
 import type { Clock, Timer } from '#base/clock'
 
@@ -16,9 +19,18 @@ export interface Scheduler {
   readonly grantedAtMs: number
   /** False if the replica is not the leader, so that the scheduler has nothing to do. */
   readonly active?: boolean
+  /** Whether tasks that are due already wait for the next pass. */
+  readonly hasBacklog?: boolean
   runPass(): void
   /** Does the part of a run for which workers are waiting. */
   serveWorkers?(): void
+}
+
+export interface Pace {
+  /** Is called after each run, and returns the time from its start to the next. */
+  endPass(): number
+  /** Returns the time between two passes of the schedulers that have no backlog. */
+  batchMs(): number
 }
 
 export class WakeupScheduler {
@@ -27,13 +39,17 @@ export class WakeupScheduler {
   private readonly due = new Set<Scheduler>()
   /** The schedulers that the current run has yet to visit, in order. */
   private readonly remaining = new Set<Scheduler>()
+  /** These schedulers become due together, when the batch ends (PEAK-9). */
+  private readonly batch = new Set<Scheduler>()
+  private batchTimer: Timer | undefined
+  private batchBeganMs = Number.NEGATIVE_INFINITY
   private readonly hurried = new Set<Scheduler>()
   /** The timer of each sleeping scheduler, with the monotonic time at which it fires. */
   private readonly alarms = new Map<Scheduler, { readonly atMs: number; readonly timer: Timer }>()
   private scheduled = false
   /** The earliest monotonic time of the next run. */
   private nextMs = Number.NEGATIVE_INFINITY
-  private endPass = (): number => 0
+  private pace: Pace = { endPass: () => 0, batchMs: () => 0 }
   private stopped = false
 
   constructor(clock: Clock, onError: (error: unknown) => void) {
@@ -44,13 +60,13 @@ export class WakeupScheduler {
   remove(scheduler: Scheduler): void {
     this.alarms.get(scheduler)?.timer.cancel()
     this.alarms.delete(scheduler)
+    this.batch.delete(scheduler)
     this.due.delete(scheduler)
     this.remaining.delete(scheduler)
   }
 
-  /** `endPass` is called after each run, and returns the time from its start to the next. */
-  paceBy(endPass: () => number): void {
-    this.endPass = endPass
+  paceBy(pace: Pace): void {
+    this.pace = pace
   }
 
   /**
@@ -75,8 +91,24 @@ export class WakeupScheduler {
 
   /** Schedules a run of one scheduler. Several calls before that run are merged. */
   soon(scheduler: Scheduler): void {
+    if (this.stopped || this.due.has(scheduler)) return
+    const batchMs = this.pace.batchMs()
+    if (batchMs === 0 || scheduler.hasBacklog === true) return this.makeDue(scheduler)
+    this.batch.add(scheduler)
+    const waitMs = Math.max(0, this.batchBeganMs + batchMs - this.clock.monotonicMs())
+    this.batchTimer ??= this.clock.after(waitMs, this.endBatch)
+  }
+
+  private readonly endBatch = (): void => {
+    this.batchTimer = undefined
+    this.batchBeganMs = this.clock.monotonicMs()
+    for (const scheduler of this.batch) this.makeDue(scheduler)
+  }
+
+  private makeDue(scheduler: Scheduler): void {
+    this.batch.delete(scheduler)
     this.due.add(scheduler)
-    if (!this.scheduled && !this.stopped) this.schedule()
+    if (!this.scheduled) this.schedule()
   }
 
   private schedule(): void {
@@ -104,6 +136,7 @@ export class WakeupScheduler {
 
   stop(): void {
     this.stopped = true
+    this.batchTimer?.cancel()
     for (const { timer } of this.alarms.values()) timer.cancel()
   }
 
@@ -129,7 +162,7 @@ export class WakeupScheduler {
     } catch (error) {
       this.onError(error)
     }
-    this.nextMs = beganMs + this.endPass()
+    this.nextMs = beganMs + this.pace.endPass()
     this.scheduled = false
     if (this.due.size > 0) this.schedule()
   }

@@ -27,9 +27,16 @@ export interface Demand {
   isBlockerCertain(nowMs: number): boolean
 }
 
+export interface Silence {
+  /** When the oldest report without an answer was sent, or Infinity. */
+  sinceMs: number
+}
+
 export interface CoordinatorLinkOptions {
   readonly clock: Clock
   readonly uses: ScopeUses
+  /** The links of all the node's shards to this coordinator share it. */
+  readonly silence: Silence
   /** Adds the shard's identity and clock to a report, and sends it. */
   readonly send: (report: Omit<PermitReport, 'shard' | 'term' | 'clockMs'>) => Promise<PermitAnswer>
   readonly onAnswer: (answer: PermitAnswer) => void
@@ -42,35 +49,38 @@ export class CoordinatorLink<D extends Demand> {
   readonly demands: Map<number, D> = new Map()
   /** The lines that may have changed since they were last reported. */
   readonly changed: Set<D> = new Set()
-  readonly refunds: Map<LimitScope, number> = new Map()
   readonly unclaimed: Set<string> = new Set()
   readonly uses: ScopeUses
   unspentCount = 0
   roundTripMs = 0
-  /** When the last accepted report was sent. It has told the coordinator of the unspent permits. */
-  confirmedMs: number = -Infinity
   /** Set this to send a report even if nothing has changed. */
   isReportDue = false
   needsFullReport = true
   isSending = false
   readonly #options: CoordinatorLinkOptions
+  readonly #refunds = new Map<LimitScope, number>()
   #knownUnspentCount = 0
   /** When each scope's slow start began, and when the coordinator last said so. */
   readonly #ramps = new Map<LimitScope, { readonly fromMs: number; readonly toldMs: number }>()
-  /** The callers that wait for the answer to a line's next report. */
-  readonly #askers = new Map<D, (() => void)[]>()
+  /** Resolves when the next report has been answered, or has failed. */
+  #nextAnswer: PromiseWithResolvers<void> | undefined
+  /** The lines for which a worker is waiting. */
+  readonly #asking = new Set<D>()
+  /** The next report also carries these requests, which belong to no line of the shard. */
+  readonly #requests: LineReport[] = []
   /** The lines that are sent again even if they have not changed. */
   readonly #repeated = new Set<D>()
   #sequence = 0
   #coordinatorTerm = 0
-  /** When the oldest report without an answer was sent. */
-  #waitsSinceMs = Infinity
+  /** The first counts only this shard's reports. */
+  readonly #silences: readonly Silence[]
   #isStopped = false
   #heartbeat: Timer | undefined
 
   constructor(options: CoordinatorLinkOptions) {
     this.#options = options
     this.uses = options.uses
+    this.#silences = [{ sinceMs: Infinity }, options.silence]
   }
 
   /** Whether an answer or a heartbeat will lead to another report. */
@@ -83,12 +93,33 @@ export class CoordinatorLink<D extends Demand> {
     this.#heartbeat?.cancel()
   }
 
+  /**
+   * Whether the coordinator has been silent for so long that nobody should wait for it. If each
+   * shard had to find that out by itself, they would block the node's slots one after another.
+   */
+  get isAway(): boolean {
+    const limitMs = this.#options.clock.monotonicMs() - permitLimits.askMs
+    return this.#silences.some(({ sinceMs }) => sinceMs <= limitMs)
+  }
+
   /** Resolves when the line's next report is answered, or at once if the coordinator is away. */
   async ask(demand: D): Promise<void> {
-    if (this.#options.clock.monotonicMs() - this.#waitsSinceMs > permitLimits.askMs) return
-    const { promise, resolve } = Promise.withResolvers<void>()
-    this.#askers.set(demand, [...(this.#askers.get(demand) ?? []), resolve])
-    await promise
+    if (this.isAway) return
+    this.#asking.add(demand)
+    await this.request([])
+  }
+
+  /** Adds these requests to the next report, and resolves when that is answered or has failed. */
+  request(requests: readonly LineReport[]): Promise<void> {
+    this.#requests.push(...requests)
+    this.#nextAnswer ??= Promise.withResolvers()
+    return this.#nextAnswer.promise
+  }
+
+  /** Gives back this many tokens of each scope with the next report. */
+  refund(scopes: readonly LimitScope[], count: number): void {
+    if (count <= 0) return
+    for (const scope of scopes) this.#refunds.set(scope, (this.#refunds.get(scope) ?? 0) + count)
   }
 
   repeat(demand: D): void {
@@ -101,36 +132,35 @@ export class CoordinatorLink<D extends Demand> {
     const isFull = this.needsFullReport
     if (isFull) for (const demand of this.demands.values()) this.repeat(demand)
     const changes = this.uses.takeChanges(isFull)
-    const lines = this.#takeChangedLines()
-    const count = changes.length + this.refunds.size + lines.length + this.unclaimed.size
+    const lines = this.#takeChangedLines().concat(this.#requests.splice(0))
+    const count = changes.length + this.#refunds.size + lines.length + this.unclaimed.size
     const hasSpent = this.#knownUnspentCount - this.unspentCount > permitLimits.unspentMax / 4
     if (count === 0 && !isFull && !this.isReportDue && !hasSpent) return
-    const askers = [...this.#askers]
+    const answered = this.#nextAnswer
+    this.#nextAnswer = undefined
     this.#sequence += 1
     const report = {
       sequence: this.#sequence,
       isFull,
       uses: changes,
-      refunds: [...this.refunds],
+      refunds: [...this.#refunds],
       lines,
       unclaimed: [...this.unclaimed],
       unspentCount: this.unspentCount,
       ramps: isFull ? this.#listRamps() : [],
     }
-    for (const sent of [this.#askers, this.refunds, this.unclaimed]) sent.clear()
+    for (const sent of [this.#asking, this.#refunds, this.unclaimed]) sent.clear()
     this.#knownUnspentCount = this.unspentCount
     this.needsFullReport = false
     this.isReportDue = false
-    void this.#send(report).then(() => {
-      for (const [, resolvers] of askers) for (const resolve of resolvers) resolve()
-    })
+    void this.#send(report).then(answered?.resolve)
   }
 
   async #send(report: Parameters<CoordinatorLinkOptions['send']>[0]): Promise<void> {
     const { clock, send, wake } = this.#options
     const sentMs = clock.monotonicMs()
     this.isSending = true
-    this.#waitsSinceMs = Math.min(this.#waitsSinceMs, sentMs)
+    for (const silence of this.#silences) silence.sinceMs = Math.min(silence.sinceMs, sentMs)
     const answer = await send(report).catch(() => undefined)
     if (this.#isStopped) return
     const tookMs = clock.monotonicMs() - sentMs
@@ -146,7 +176,6 @@ export class CoordinatorLink<D extends Demand> {
       return
     }
     this.roundTripMs = tookMs
-    this.confirmedMs = sentMs
     if (answer.dismissed.length > 0) this.#noteDismissed(answer.dismissed, report.lines)
     this.#takeAnswer(answer)
     resume()
@@ -162,7 +191,7 @@ export class CoordinatorLink<D extends Demand> {
     const { clock, onAnswer } = this.#options
     const toldMs = clock.monotonicMs()
     this.#coordinatorTerm = answer.term
-    this.#waitsSinceMs = Infinity
+    for (const silence of this.#silences) silence.sinceMs = Infinity
     for (const { scopes, count } of answer.grants) {
       this.#knownUnspentCount += count
       this.uses.noteGranted(scopes, count)
@@ -196,7 +225,7 @@ export class CoordinatorLink<D extends Demand> {
    * new customer would wait behind all blocked ones whenever a limit or the coordinator changes.
    */
   #takeChangedLines(): LineReport[] {
-    const taken = new Set(this.#askers.keys())
+    const taken = new Set(this.#asking)
     for (const demand of this.changed) {
       if (taken.size >= permitLimits.linesPerReportMax) break
       this.changed.delete(demand)

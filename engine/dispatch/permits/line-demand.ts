@@ -7,12 +7,12 @@ import type { Blocker, LineReport } from '../limits/permit-calls.ts'
 import type { WaitCount } from './wait-counts.ts'
 
 export interface Permit {
-  readonly demand: LineDemand
+  readonly link: CoordinatorLink<LineDemand>
+  /** The line that has got the permit. It is undefined if a task has asked in place. */
+  readonly demand: LineDemand | undefined
   readonly scopes: readonly LimitScope[]
   /** The monotonic time at which the permit is given back. */
   untilMs: number
-  /** It can be renewed until then (LIMIT-37). */
-  renewableUntilMs: number
   /** The task that has the permit. It is undefined while the permit is offered to workers. */
   key: string | undefined
 }

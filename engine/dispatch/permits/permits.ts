@@ -1,29 +1,25 @@
 // Gets the permits that a shard's limited tasks need, and gives back those that it cannot spend.
-//   LIMIT-4. A task in a limited scope starts only with a permit for exactly its scopes.
-//   LIMIT-37. A permit of a single key does not expire while its task only waits for its turn on
-//       a busy node. Asking again would make the node busier, and the turns still rarer. It
-//       does expire once a more urgent task of that key has asked for a permit.
 //
 // A line of webhooks or messages always queues at the coordinator, and each permit makes one of its
 // tasks ready again. A line for workers asks only once a worker wants one of its tasks, so tasks
 // without a free worker take nothing from a limit. If the line is refused, it queues too, and then
-// offers workers only as many tasks as it has permits.
+// offers workers only as many tasks as it has permits. A task that asks in place (asking-tasks.ts)
+// is reported as a line of one task, which is withdrawn if the answer brings no permit.
 
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { waitListKey } from '#engine/dispatch/lanes/wait-list'
-import { isWaiting, namespaceOf, type TaskRecord } from '#machine'
+import { buildDueExtra, namespaceOf, qualifyQueue, type TaskRecord } from '#machine'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
-import { PermitRequestWindow } from './permit-request-window.ts'
-import { CoordinatorLink } from './coordinator-link.ts'
-import { LineDemand, type Permit } from './line-demand.ts'
+import { CoordinatorLink, type Silence } from './coordinator-link.ts'
+import { HeldPermits } from './held-permits.ts'
+import { LineDemand } from './line-demand.ts'
 import {
   classifyScope,
   concernsLine,
   findChangedScopes,
-  hasOnlyKeyLimit,
   type LimitSummary,
   type LimitScope,
   type LimitView,
@@ -31,6 +27,7 @@ import {
 } from '../limits/limit-view.ts'
 import {
   type Blocker,
+  type LineReport,
   type PermitAnswer,
   type PermitGrant,
   type PermitReport,
@@ -43,12 +40,6 @@ import { type WaitCount, WaitCounts } from './wait-counts.ts'
 const expiryCheckMs = 25
 /** A lease that is given back within this time gets its whole tokens back. */
 const fullRefundMs = 250
-/**
- * A shard stops renewing the permits of a priority that has started nothing for this long. Lower
- * values make a saturated node request the same permits again. Higher ones let a stuck shard keep a
- * customer's slot from other nodes.
- */
-const permitRenewalIdleMsMax = 5_000
 
 export interface PermitsOptions {
   readonly shard: RaftGroupId
@@ -59,7 +50,10 @@ export interface PermitsOptions {
   readonly clock: Clock
   readonly due: DueTasks
   readonly waiting: WaitingTasks
+  readonly agingMsOf: (namespace: string, queue: string) => number
   readonly homeOf: (namespace: string) => RaftGroupId
+  /** How long each coordinator has left this node without an answer, by its shard. */
+  readonly silences: Map<RaftGroupId, Silence>
   readonly send: (home: RaftGroupId, report: PermitReport) => Promise<PermitAnswer>
   /** Runs the leader scheduler soon. */
   readonly requestPass: () => void
@@ -72,24 +66,24 @@ export interface LimitWait extends Blocker {
   readonly count: number
 }
 
+interface PermitRequest {
+  readonly task: TaskRecord
+  readonly scopes: readonly LimitScope[] | undefined
+}
+
 type Link = CoordinatorLink<LineDemand>
 
 /** An instance serves one leadership of the shard. */
 export class Permits {
-  readonly requestWindow: PermitRequestWindow = new PermitRequestWindow()
+  readonly held: HeldPermits
   readonly #options: PermitsOptions
   readonly #links = new Map<RaftGroupId, Link>()
   readonly #demands = new Map<TaskLine, LineDemand>()
   readonly #waits = new WaitCounts()
-  readonly #unspent = new Set<Permit>()
-  /** The unspent permits that have been given to a task, by its key. */
-  readonly #byTask = new Map<string, Permit>()
-  /** The permits whose leases are in the log entry in flight. */
-  #planned: Permit[] = []
   /** The scopes in which a lease has begun or ended since the last reports. */
   readonly #leaseChanges = new Set<LimitScope>()
-  /** When a permit was last spent, by priority. */
-  readonly #spentAtMs: number[] = []
+  /** The keys of the tasks that are asking in place, by the ids of their requests. */
+  readonly #requests = new Map<number, string>()
   #lineCount = 0
   #limits: LimitSummary | undefined
   #isReportPlanned = false
@@ -98,6 +92,7 @@ export class Permits {
 
   constructor(options: PermitsOptions) {
     this.#options = options
+    this.held = new HeldPermits(options.clock, () => this.planReports())
     for (const line of options.waiting.listLines()) this.noteChange(line)
     this.planReports()
   }
@@ -123,7 +118,7 @@ export class Permits {
     if (demand.isOver) {
       this.#demands.delete(line)
       demand.link.demands.delete(demand.id)
-      for (const permit of demand.offered.splice(0)) this.#giveBack(permit)
+      for (const permit of demand.offered.splice(0)) this.held.giveBack(permit)
     }
     this.planReports()
   }
@@ -156,7 +151,7 @@ export class Permits {
     const demand = this.#demands.get(line)
     const permit = demand?.offered.shift()
     if (demand === undefined || permit === undefined) return
-    this.#assign(permit, key)
+    this.held.assign(permit, key)
     this.#update(demand)
   }
 
@@ -174,40 +169,52 @@ export class Permits {
     }
   }
 
-  /** Returns whether the task has a valid permit for these scopes (LIMIT-4). */
-  has(key: string, scopes: readonly LimitScope[]): boolean {
-    const permit = this.#byTask.get(key)
-    if (permit === undefined || !this.#keep(permit, this.#options.clock.monotonicMs())) return false
-    return scopes.length === permit.scopes.length && scopes.every((s, i) => s === permit.scopes[i])
+  /** Returns whether the coordinator of the task's limits has been answering. */
+  canAsk({ key }: TaskRecord): boolean {
+    return !this.#linkTo(this.#options.homeOf(namespaceOf(key))).isAway
   }
 
-  /** Returns the line from which a task came with its permit, if it has one. */
-  findLine(key: string): TaskLine | undefined {
-    return this.#byTask.get(key)?.demand.line
+  /**
+   * Asks for the permits of tasks that are in no line. `onAnswer` is called with those of each
+   * coordinator, once that has answered or has taken too long.
+   */
+  askInPlace<T extends PermitRequest>(
+    asking: readonly T[],
+    onAnswer: (answered: readonly T[]) => void,
+  ): void {
+    const { clock, homeOf } = this.#options
+    for (const [home, some] of Map.groupBy(asking, ({ task }) => homeOf(namespaceOf(task.key)))) {
+      const link = this.#linkTo(home)
+      const requests = some.map((one) => this.#addRequest(one))
+      this.planReports()
+      void waitAtMost(clock, permitLimits.askMs, link.request(requests)).then(() => {
+        const refused = requests.filter(({ id }) => this.#requests.delete(id))
+        if (refused.length > 0) void link.request(refused.map((one) => ({ ...one, count: 0 })))
+        onAnswer(some)
+        this.planReports()
+      })
+    }
   }
 
-  /** Spends the task's permit, if it has one, on a lease in the entry that is being planned. */
-  spend(key: string): void {
-    const permit = this.#byTask.size === 0 ? undefined : this.#byTask.get(key)
-    if (permit === undefined) return
-    this.#drop(permit)
-    this.#planned.push(permit)
-    this.#spentAtMs[permit.demand.line.priority] = this.#options.clock.monotonicMs()
-    permit.demand.link.uses.addPermits('planned', permit.scopes, 1)
-  }
-
-  /** Called when that entry is applied or has failed. Its leases now count by themselves. */
-  settle(): void {
-    for (const { demand, scopes } of this.#planned)
-      demand.link.uses.addPermits('planned', scopes, -1)
-    if (this.#planned.length > 0) this.#planned = []
-    this.planReports()
-  }
-
-  /** Gives back the permit of a task that does not start after all. */
-  release(key: string): void {
-    const permit = this.#byTask.get(key)
-    if (permit !== undefined) this.#giveBack(permit)
+  #addRequest({ task, scopes = [] }: PermitRequest): LineReport {
+    const { view, agingMsOf } = this.#options
+    const { key, definition, nextAttemptAtMs: dueMs } = task
+    const { fairnessKey = '', weight = 1 } = buildDueExtra(task) ?? {}
+    const queue = qualifyQueue(key, definition.queue)
+    this.#lineCount += 1
+    this.#requests.set(this.#lineCount, key)
+    return {
+      id: this.#lineCount,
+      target: queue,
+      scopes,
+      count: 1,
+      queue,
+      priority: definition.priority,
+      key: fairnessKey,
+      weight: view.weightOf(queue, fairnessKey) || weight,
+      dueMs,
+      agingMs: agingMsOf(namespaceOf(key), definition.queue),
+    }
   }
 
   /**
@@ -221,7 +228,7 @@ export class Permits {
       const ratePerSecond = view.limitOf(scope)?.ratePerSecond ?? Infinity
       if (ratePerSecond === Infinity) continue
       const earned = (ratePerSecond * Math.max(0, heldMs - fullRefundMs)) / 1_000
-      refund(this.#linkTo(homeOf(namespaceOf(task.key))), [scope], 1 - earned)
+      this.#linkTo(homeOf(namespaceOf(task.key))).refund([scope], 1 - earned)
     }
     this.planReports()
   }
@@ -242,25 +249,16 @@ export class Permits {
   }
 
   audit(isFull: boolean): void {
-    const { size } = this.#unspent
-    assert(this.#planned.length === 0, 'DISPATCH-2: a spent permit ends with its entry')
-    assert(size === 0 || this.#expiry !== undefined, 'DISPATCH-3: unspent permits expire')
-    let [unspentCount, demandCount] = [0, 0]
-    for (const link of this.#links.values()) {
-      unspentCount += link.unspentCount
-      demandCount += link.demands.size
+    const links = [...this.#links.values()]
+    this.held.audit(links, this.#demands.values(), isFull)
+    const willExpire = this.held.unspent.size === 0 || this.#expiry !== undefined
+    assert(willExpire, 'DISPATCH-3: unspent permits expire')
+    for (const link of links) {
       const willReport = link.demands.size === 0 || link.isAwake || this.#isReportPlanned
       assert(willReport, 'DISPATCH-3: a shard with waiting lines keeps reporting')
-      if (isFull) link.uses.audit([...this.#unspent].filter(({ demand }) => demand.link === link))
     }
-    assert(unspentCount === size, 'DISPATCH-2: each unspent permit is reported')
+    const demandCount = links.reduce((sum, { demands }) => sum + demands.size, 0)
     assert(demandCount === this.#demands.size, 'DISPATCH-3: each waiting line has a coordinator')
-    if (!isFull) return
-    const offered = [...this.#demands.values()].flatMap((demand) => demand.offered)
-    assert(
-      offered.length + this.#byTask.size === size,
-      'DISPATCH-2: a task or a line has each permit',
-    )
   }
 
   auditLine(line: TaskLine): void {
@@ -292,7 +290,6 @@ export class Permits {
     const { view, due, homeOf } = this.#options
     const changed = this.#limits && findChangedScopes(this.#limits, view.summary)
     this.#limits = view.summary
-    for (const permit of this.#unspent) permit.renewableUntilMs = 0
     due.leases.setHostScope((task) => view.hostScopeOf(task))
     const noteLease = (scope: LimitScope): void => void this.#leaseChanges.add(scope)
     due.leases.onChange = view.namespaces.size > 0 ? noteLease : undefined
@@ -306,10 +303,8 @@ export class Permits {
     }
   }
 
-  #takeAnswer(link: Link, { grants, dismissed, blockers, urgentKeys = [] }: PermitAnswer): void {
-    this.requestWindow.noteAnswer()
+  #takeAnswer(link: Link, { grants, dismissed, blockers }: PermitAnswer): void {
     for (const grant of grants) this.#takeGrant(link, grant)
-    if (urgentKeys.length > 0) this.#stopRenewals(new Map(urgentKeys))
     for (const [id, blocker] of blockers) {
       const demand = link.demands.get(id)
       if (demand === undefined) continue
@@ -324,28 +319,27 @@ export class Permits {
   }
 
   #takeGrant(link: Link, { id, scopes, count }: PermitGrant): void {
-    const { clock } = this.#options
+    const askingKey = this.#requests.get(id)
+    if (askingKey !== undefined) {
+      this.#requests.delete(id)
+      const permit = this.held.add({ link, demand: undefined, scopes, untilMs: 0, key: undefined })
+      return this.held.assign(permit, askingKey)
+    }
     const demand = link.demands.get(id)
     const neededCount = Math.min(count, demand?.count ?? 0)
-    refund(link, scopes, count - neededCount)
+    link.refund(scopes, count - neededCount)
     if (demand === undefined) return
     demand.noteGranted(count)
     const { offeredMs, validMs } = permitLimits
     // A permit waits longer if the nodes are slow, or if its lapse would dismiss many lines.
     const waitMs = offeredMs + 4 * link.roundTripMs + link.demands.size
-    const nowMs = clock.monotonicMs()
-    const isRenewable = demand.line.handler === undefined && hasOnlyKeyLimit(demand.line, scopes)
-    const renewableUntilMs = isRenewable ? nowMs + permitLimits.renewableMs : 0
+    const untilMs = this.#options.clock.monotonicMs() + Math.min(waitMs, validMs)
     for (let i = 0; i < neededCount; i += 1) {
-      const untilMs = nowMs + Math.min(waitMs, validMs)
-      const permit: Permit = { demand, scopes, untilMs, renewableUntilMs, key: undefined }
+      const permit = this.held.add({ link, demand, scopes, untilMs, key: undefined })
       const asking = demand.firstAsking
-      this.#unspent.add(permit)
-      link.unspentCount += 1
-      link.uses.addPermits('unspent', scopes, 1)
       if (asking !== undefined) demand.stopAsking(asking)
       if (asking === undefined) demand.offered.push(permit)
-      else this.#assign(permit, asking.key)
+      else this.held.assign(permit, asking.key)
     }
     if (demand.line.handler === undefined) this.#releaseOffered(demand)
     else this.#update(demand)
@@ -356,53 +350,28 @@ export class Permits {
     const { waiting, requestPass } = this.#options
     for (const permit of offered.splice(0, line.tasks.size)) {
       const key = waiting.releaseFirst(line)
-      if (key === undefined) this.#giveBack(permit)
-      else this.#assign(permit, key)
+      if (key === undefined) this.held.giveBack(permit)
+      else this.held.assign(permit, key)
     }
     requestPass()
   }
 
-  /** Returns whether the permit is valid, after renewing it if that is needed (LIMIT-37). */
-  #keep(permit: Permit, nowMs: number): boolean {
-    const { key, demand, untilMs, renewableUntilMs } = permit
-    if (nowMs < untilMs) return true
-    if (key === undefined || nowMs >= renewableUntilMs) return false
-    // If such tasks have stopped starting here, another node or priority may need the permit.
-    const spentAtMs = this.#spentAtMs[demand.line.priority] ?? -Infinity
-    if (nowMs - spentAtMs > permitRenewalIdleMsMax) return false
-    const { due } = this.#options
-    const task = due.lanes.waitListOf(key) === undefined ? due.machine.readTask(key) : undefined
-    if (task === undefined || !isWaiting(task) || task.nextAttemptAtMs > due.machine.clockMs)
-      return false
-    permit.untilMs = Math.min(demand.link.confirmedMs + permitLimits.validMs, renewableUntilMs)
-    return nowMs < permit.untilMs
-  }
-
-  /** Lets the permits expire whose keys are wanted at a higher priority. */
-  #stopRenewals(priorities: ReadonlyMap<LimitScope, number>): void {
-    for (const permit of this.#unspent) {
-      const { priority } = permit.demand.line
-      if (permit.scopes.some((scope) => (priorities.get(scope) ?? 0) > priority))
-        permit.renewableUntilMs = 0
-    }
-  }
-
   #planExpiry(): void {
-    if (this.#unspent.size === 0) return
+    if (this.held.unspent.size === 0) return
     const { clock } = this.#options
     this.#expiry ??= clock.after(expiryCheckMs, () => {
       const nowMs = clock.monotonicMs()
       this.#expiry = undefined
-      for (const permit of this.#unspent) {
-        if (this.#keep(permit, nowMs)) continue
+      for (const permit of this.held.unspent) {
+        if (nowMs < permit.untilMs) continue
         const { demand, key } = permit
-        if (key === undefined) {
+        if (demand !== undefined && key === undefined) {
           if (demand.line.handler !== undefined) demand.link.unclaimed.add(demand.target)
           this.#leaveQueue(demand)
           continue
         }
-        this.#giveBack(permit)
-        this.#returnToLine(key, demand.line)
+        this.held.giveBack(permit)
+        if (demand !== undefined && key !== undefined) this.#returnToLine(key, demand.line)
       }
       this.#planExpiry()
     })
@@ -440,7 +409,7 @@ export class Permits {
    */
   #leaveQueue(demand: LineDemand): void {
     const { line, offered } = demand
-    for (const permit of offered.splice(0)) this.#giveBack(permit)
+    for (const permit of offered.splice(0)) this.held.giveBack(permit)
     if (line.handler === undefined) return this.#options.waiting.update(line)
     demand.isQueued = false
     this.#update(demand)
@@ -449,26 +418,6 @@ export class Permits {
   #update({ line, isQueued, offered }: LineDemand): void {
     line.offeredMax = isQueued ? offered.length : Infinity
     this.#options.waiting.update(line)
-  }
-
-  #assign(permit: Permit, key: string): void {
-    this.release(key)
-    permit.key = key
-    permit.untilMs = this.#options.clock.monotonicMs() + permitLimits.validMs
-    this.#byTask.set(key, permit)
-  }
-
-  #giveBack(permit: Permit): void {
-    this.#drop(permit)
-    refund(permit.demand.link, permit.scopes, 1)
-    this.planReports()
-  }
-
-  #drop(permit: Permit): void {
-    if (!this.#unspent.delete(permit)) return
-    permit.demand.link.unspentCount -= 1
-    permit.demand.link.uses.addPermits('unspent', permit.scopes, -1)
-    if (permit.key !== undefined) this.#byTask.delete(permit.key)
   }
 
   #demandOf(line: TaskLine): LineDemand {
@@ -485,10 +434,13 @@ export class Permits {
   #linkTo(home: RaftGroupId): Link {
     const known = this.#links.get(home)
     if (known !== undefined) return known
-    const { shard, term, clock, view, due, send, firstSequence } = this.#options
+    const { shard, term, clock, view, due, send, firstSequence, silences } = this.#options
+    const silence = silences.get(home) ?? { sinceMs: Infinity }
+    silences.set(home, silence)
     const link: Link = new CoordinatorLink({
       clock,
       uses: new ScopeUses(view, due),
+      silence,
       send: (report) =>
         send(home, {
           ...report,
@@ -503,8 +455,4 @@ export class Permits {
     this.#links.set(home, link)
     return link
   }
-}
-
-function refund({ refunds }: Link, scopes: readonly LimitScope[], count: number): void {
-  if (count > 0) for (const scope of scopes) refunds.set(scope, (refunds.get(scope) ?? 0) + count)
 }

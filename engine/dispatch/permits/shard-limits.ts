@@ -8,15 +8,15 @@ import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { isTooLateToStart, siblingKey, type TaskRecord } from '#machine'
 import { coordinateByNamespace, type Coordination } from '../coordinator/coordination.ts'
-import { type TaskLine, type WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
+import { type WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import { type AllowanceCall, coordinateByAllowances } from '../old-peers/allowance-client.ts'
 import { AllowanceServer } from '../old-peers/allowance-server.ts'
 import type { BucketStore } from '../coordinator/bucket-store.ts'
 import { Coordinator, type CoordinatorOptions, refusal } from '../coordinator/coordinator.ts'
-import { hasOnlyKeyLimit, type LimitView } from '../limits/limit-view.ts'
+import { classifyScope, type LimitScope, type LimitView } from '../limits/limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from '../limits/permit-calls.ts'
 import { Overflow } from '../memory/overflow.ts'
-import { Permits } from './permits.ts'
+import { Permits, type PermitsOptions } from './permits.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
 
 /** The calls that shards make to each other for their limits. */
@@ -41,6 +41,8 @@ export interface ShardLimitsOptions {
   /** Runs the leader scheduler soon. */
   readonly requestPass: () => void
   readonly buckets?: BucketStore
+  /** The shards of a node share this map. */
+  readonly silences?: PermitsOptions['silences']
   readonly onGiveUp?: CoordinatorOptions['onGiveUp']
   readonly call: <N extends keyof LimitCalls>(
     shard: RaftGroupId,
@@ -55,13 +57,6 @@ const callShardTimeoutMs = 500
 
 /** How many tasks follow one that got a permit, and then found a pause or a failing host. */
 const followersMax = 100
-/**
- * Tasks that come back with a permit share one place in the ready lane's rotation, while tasks
- * without one have a place for each host. With a hundred busy hosts, permits would be requested far
- * faster than they are used, and would expire. So while more permits than this are unused, each new
- * request also lets one permit holder start.
- */
-const permitHoldersMax = 128
 
 interface Leadership {
   readonly term: number
@@ -136,57 +131,75 @@ export class ShardLimits {
   /** Returns whether a task that is reserved for a worker cannot start without a new permit. */
   needsPermit({ key, line }: WaitingTask): boolean {
     const scopes = this.view.scopesOfLine(line)
-    return scopes.length > 0 && this.permits?.has(key, scopes) !== true
+    return scopes.length > 0 && this.permits?.held.has(key, scopes) !== true
   }
 
-  /** A task that is too late to start needs no permit, because it makes no attempt. */
+  /**
+   * Returns the scopes for which a task lacks a permit, or undefined if it may start. A task that
+   * is too late to start needs no permit, because it makes no attempt.
+   */
+  findLackingScopes(task: TaskRecord, asOfMs: number): readonly LimitScope[] | undefined {
+    const scopes = this.view.scopesOfTask(task)
+    if (scopes.length === 0 || isTooLateToStart(task, asOfMs, this.#options.due().machine.level))
+      return undefined
+    return this.permits?.held.has(task.key, scopes) === true ? undefined : scopes
+  }
+
+  /** Spends the permit of a task whose lease is being planned, if it has one. */
+  spendPermit(task: TaskRecord, asOfMs: number): void {
+    if (isTooLateToStart(task, asOfMs, this.#options.due().machine.level))
+      this.permits?.held.release(task.key)
+    else this.permits?.held.spend(task.key)
+  }
+
+  /** The start condition of jobs, which have asked for their permits before. */
   readonly condition: StartCondition = {
+    waitListFor: (task, asOfMs) => this.findLackingScopes(task, asOfMs) && nameWaitList(task),
+    acquire: (task, asOfMs) => this.spendPermit(task, asOfMs),
+  }
+
+  /**
+   * The start condition of webhooks and messages. It also lets those pass that may ask in place, so
+   * the caller gives them to `AskingTasks`, and calls `spendPermit` when it plans a lease.
+   */
+  readonly inPlaceCondition: StartCondition = {
     waitListFor: (task, asOfMs) => {
-      const scopes = this.view.scopesOfTask(task)
-      if (scopes.length === 0 || isTooLateToStart(task, asOfMs, this.#options.due().machine.level))
-        return undefined
-      if (this.permits?.has(task.key, scopes) === true) return undefined
-      return waitListKey({ type: 'limit', scope: siblingKey(task.key, task.definition.queue) })
+      const scopes = this.findLackingScopes(task, asOfMs)
+      return scopes === undefined || this.#mayAskInPlace(task, scopes)
+        ? undefined
+        : nameWaitList(task)
     },
-    acquire: (task, asOfMs) => {
-      if (isTooLateToStart(task, asOfMs, this.#options.due().machine.level))
-        this.permits?.release(task.key)
-      else this.permits?.spend(task.key)
-    },
+  }
+
+  /**
+   * Tasks under a shared limit always join their lines, because the coordinator must see all of
+   * them to choose the most urgent.
+   */
+  #mayAskInPlace(task: TaskRecord, [scope = '', shared]: readonly LimitScope[]): boolean {
+    const { permits } = this
+    if (shared !== undefined || classifyScope(scope) !== 'KEY') return false
+    if (permits === undefined || !permits.canAsk(task)) return false
+    // The task must not pass an earlier one of its key, wherever that waits.
+    const isBehind =
+      this.waiting.hasOlderTask(task) ||
+      permits.held.hasReturnedTask(scope) ||
+      this.overflow.holdsBack(task)
+    return !isBehind
   }
 
   /** Moves a taken task to a wait list. `isHostBusy` tells whether it only lacks a connection. */
   park(task: TaskRecord, waitList: string, isHostBusy: () => boolean): void {
     const { key } = task
-    const line = this.permits?.findLine(key)
+    const line = this.permits?.held.findLine(key)
     // Such a task keeps its permit and its place. If it had to ask again for each free
     // connection, a task without limits would always take that connection meanwhile.
     const keepsPermit = line !== undefined && isHostBusy()
-    if (!keepsPermit) this.permits?.release(key)
-    if (isWaitList(waitList, 'limit')) return this.#parkInLine(task, waitList)
-    // A task of a limited key had its turn at the host, and lost the connection while it asked. Its
-    // permit would expire if it had to wait for the turns of thousands of keys again.
-    const place = line?.isEmpty === true && this.#usesRequestWindow(line) ? 'apart' : 'byAge'
-    this.#options.due().park(key, waitList, keepsPermit ? place : undefined)
+    if (!keepsPermit) this.permits?.held.release(key)
+    if (isWaitList(waitList, 'limit')) return this.waiting.park(task, waitList)
+    this.#options.due().park(key, waitList, keepsPermit ? 'byAge' : undefined)
     if (line === undefined || keepsPermit) return
     // The rest of the line is held back too, and should not need a permit each to find that out.
     for (let i = 0; i < followersMax; i += 1) this.waiting.releaseFirst(line)
-  }
-
-  #parkInLine(task: TaskRecord, waitList: string): void {
-    const due = this.#options.due()
-    const from = due.lanes.releasedFrom(task.key)
-    this.waiting.park(task, waitList)
-    const line = this.waiting.find(task.key)?.line
-    if (line?.memberCount !== 1 || !this.#usesRequestWindow(line)) return
-    this.permits?.requestWindow.noteNewLine()
-    if (due.lanes.releasedCount(waitList) > permitHoldersMax)
-      due.lanes.prioritizePermitHolder(waitList, line.priority, from)
-  }
-
-  /** Returns whether only the line's own key limits it (LIMIT-34). */
-  #usesRequestWindow(line: TaskLine): boolean {
-    return hasOnlyKeyLimit(line, this.view.scopesOfLine(line))
   }
 
   answerReport(report: PermitReport): Promise<PermitAnswer> {
@@ -213,7 +226,9 @@ export class ShardLimits {
       view,
       clock,
       requestPass,
+      agingMsOf: this.#options.agingMsOf,
       homeOf: coordination.homeOf,
+      silences: this.#options.silences ?? new Map(),
       due: due(),
       waiting: this.waiting,
       firstSequence: this.#firstSequence,
@@ -241,4 +256,9 @@ export class ShardLimits {
     })
     return leadership.coordinator
   }
+}
+
+/** Names the wait list on which the task's queue waits for permits. */
+export function nameWaitList({ key, definition }: TaskRecord): string {
+  return waitListKey({ type: 'limit', scope: siblingKey(key, definition.queue) })
 }

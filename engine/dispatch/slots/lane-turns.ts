@@ -48,6 +48,8 @@ export class LaneTurns {
   readonly laneSets = new Set<LaneSet>()
   /** The priority of each `namespace/queue` whose blocked backlog is being parked (TURN-7). */
   readonly sorting = new Map<string, number>()
+  /** The slots that those queues' tasks have held in vain since the last turn. */
+  refusedCount = 0
   readonly #turns = new Turns()
   readonly #heads = new Map<number, { readonly head: Head; readonly untilMs: number }>()
   #tickets: Ticket[] = []

@@ -69,6 +69,19 @@ export class SlotLanes {
     }
   }
 
+  /** Notes tasks that have held slots in vain, because the coordinator refused them. */
+  noteRefused(refused: readonly TaskRecord[]): void {
+    this.noteSorting(refused)
+    this.#turns.refusedCount += refused.length
+  }
+
+  /** Treats the slots that such tasks have held as unused ones of this turn (TURN-7). */
+  takeAfterRefusals(slots: number, asOfMs: number, admit: (task: TaskRecord) => boolean): void {
+    const unusedCount = Math.min(slots, this.#turns.refusedCount)
+    this.#turns.refusedCount = 0
+    if (unusedCount > 0) this.takeBelowSorting(unusedCount, asOfMs, admit)
+  }
+
   /**
    * Takes tasks from below the backlogs that any shard is sorting, for the slots that the turn has
    * left unused (TURN-7). `admit` returns whether a task may start, and parks it otherwise.

@@ -272,7 +272,7 @@ export class WorkerMatcher {
 
   private putBack(task: WaitingTask): void {
     const { permits, waiting } = this.options.limits
-    permits?.release(task.key)
+    permits?.held.release(task.key)
     waiting.putBack(task)
   }
 
@@ -336,7 +336,7 @@ export class WorkerMatcher {
         this.parkLine(line, waitList, asOfMs)
       }
     }
-    permits?.release(key)
+    permits?.held.release(key)
     return undefined
   }
 

@@ -49,6 +49,8 @@ export class LoadMeter {
   isPeak = false
   /** The time between two passes of the schedulers. In a peak it grows until calls have room. */
   passIntervalMs: number = loadLimits.passIntervalMs
+  /** How long newly due tasks and results wait to share a pass, or 0 if they do not (PEAK-9). */
+  batchMs = 0
   readonly #clock: Clock
   #sampledAtMs: number
   #calmAtMs = Number.NEGATIVE_INFINITY
@@ -92,9 +94,14 @@ export class LoadMeter {
     this.debts.flushes = Math.min(1, flushes)
     this.debts.entries = Math.min(1, entries)
     if (!this.#isCalm && this.utilization >= saturated) this.#overloadedUntilMs = nowMs + calmMs
+    // Each batch that clients create brings a pass of its own (PEAK-4).
+    const longestMs = 1 / (1 / loadLimits.batchMsMax + createdBatches / elapsedMs)
     this.passIntervalMs = this.isPeak
-      ? this.#scalePassInterval(utilization, createdBatches / elapsedMs)
+      ? this.#scalePassInterval(utilization, longestMs)
       : loadLimits.passIntervalMs
+    // The wait rises with the square, so that a node which is nearly idle stays prompt.
+    const batchMs = longestMs * Math.min(1, this.utilization / saturated) ** 2
+    this.batchMs = batchMs > this.passIntervalMs ? batchMs : 0
   }
 
   /**
@@ -114,11 +121,9 @@ export class LoadMeter {
     this.#cpu = { atMs: nowMs, usedMs }
   }
 
-  #scalePassInterval(utilization: number, createdBatchesPerMs: number): number {
-    const { peakPassIntervalMs, batchMsMax, saturated, growth } = loadLimits
+  #scalePassInterval(utilization: number, longestMs: number): number {
+    const { peakPassIntervalMs, saturated, growth } = loadLimits
     const excess = Math.max(-1, (utilization - saturated) / (1 - saturated))
-    // Each batch that clients create brings a pass of its own (PEAK-4).
-    const longestMs = 1 / (1 / batchMsMax + createdBatchesPerMs)
     return Math.max(Math.min(this.passIntervalMs * growth ** excess, longestMs), peakPassIntervalMs)
   }
 

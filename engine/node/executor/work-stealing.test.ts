@@ -421,7 +421,10 @@ test('stolen tasks are divided among nodes in proportion to their free slots', a
   const orders = [order(2, 9), order(3, 3)]
   const nowMs = fixture.clock.wallMs()
   due.collectDue(10, nowMs)
-  const plan = source.plan(nowMs, (count) => due.takeReady(count, nowMs))
+  const plan = source.plan(
+    nowMs,
+    source.takeWanted((count) => due.takeReady(count, nowMs)),
+  )
   assert.ok(plan !== undefined)
   const commands = [
     commandToFields({ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false }),
@@ -441,7 +444,8 @@ test('a leader with free slots keeps the tasks that did not fit into one entry (
   const asked = order(2, 9)
   const nowMs = fixture.clock.wallMs()
   fixture.replica.due.collectDue(10, nowMs)
-  source.plan(nowMs, (count) => fixture.replica.due.takeReady(count, nowMs))?.settle(undefined, [])
+  const tasks = source.takeWanted((count) => fixture.replica.due.takeReady(count, nowMs))
+  source.plan(nowMs, tasks)?.settle(undefined, [])
   assert.equal(await asked, 0)
   assert.equal(fixture.replica.due.readyCount, 1)
 })
@@ -453,10 +457,7 @@ test('a request for tasks gets none if a newer one replaces it or the leader ste
   assert.equal(await replaced, 'PROPOSAL_DROPPED')
   source.follow()
   assert.deepEqual(await Promise.all([second, third]), ['NO_LEADER', 'NO_LEADER'])
-  assert.equal(
-    source.plan(0, () => []),
-    undefined,
-  )
+  assert.equal(source.plan(0, []), undefined)
 })
 
 /**

@@ -116,6 +116,7 @@ export function assembleShard(
       dispatch.rebuildCount += 1
       node.warn(rebuildWarning, { shard: raftGroup, mismatch })
     },
+    requestPass,
     wakeAt,
   })
   replica.bind(handle, () => scheduler.active && requestPass())

@@ -57,10 +57,13 @@ export class DispatchLoop {
       onRoom: () => this.#wakeWhere(({ active }) => active),
     })
     this.producerWait = new ProducerWait(load)
-    wakeups.paceBy(() => {
-      const waitMs = slowStart.endPass()
-      if (waitMs > 0) this.onSlotFree()
-      return Math.max(waitMs, load.passIntervalMs)
+    wakeups.paceBy({
+      endPass: () => {
+        const waitMs = slowStart.endPass()
+        if (waitMs > 0) this.onSlotFree()
+        return Math.max(waitMs, load.passIntervalMs)
+      },
+      batchMs: () => load.batchMs,
     })
   }
 

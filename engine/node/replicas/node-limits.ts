@@ -9,6 +9,7 @@ import { BucketStore } from '#engine/dispatch/coordinator/bucket-store'
 import type { NodeHandshakes } from '#engine/dispatch/hosts/handshake-waits'
 import type { LaneTurns } from '#engine/dispatch/slots/lane-turns'
 import { LimitView } from '#engine/dispatch/limits/limit-view'
+import type { Silence } from '#engine/dispatch/permits/coordinator-link'
 import { ShardLimits } from '#engine/dispatch/permits/shard-limits'
 import { concurrencyKeys, ResourceQueues } from '#engine/dispatch/hosts/resource-queues'
 import type { WaitSources } from '#engine/scheduler/reports/wait-reason'
@@ -32,6 +33,7 @@ export class NodeLimits {
     perHostMax: Infinity,
   })
   readonly #hostTurns = new Map<string, LaneTurns>()
+  readonly #silences = new Map<RaftGroupId, Silence>()
   /** The admissions that each shard has from the two kinds of breakers. */
   readonly #admissions = new Map<
     RaftGroupId,
@@ -94,6 +96,7 @@ export class NodeLimits {
         machine: () => replica.machine,
         proposer,
       }),
+      silences: this.#silences,
       requestPass,
       onGiveUp: (shard) =>
         options.warn('a shard is silent, so its attempts no longer count towards limits', {

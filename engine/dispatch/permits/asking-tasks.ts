@@ -1,0 +1,175 @@
+// Holds the webhooks and messages that have had their turn, and lack only the permit of their
+// concurrency key. Such a task "asks in place": it stays taken, and keeps its slot and its
+// admissions until the coordinator has answered. A later pass then leases it. Only a task that is
+// refused joins a line, so a limit that does not bind costs little more than one round trip.
+//   LIMIT-34. A task that only its key limits asks for a permit when it has all else that it
+//       needs. It keeps those things for at most `permitLimits.askMs` without an answer.
+
+import { SlotMap } from '#base/slot-map'
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import type { TaskRecord } from '#machine'
+import type { LimitScope } from '../limits/limit-view.ts'
+import type { ShardLimits } from './shard-limits.ts'
+
+export interface AskingTasksOptions {
+  readonly due: () => DueTasks
+  readonly limits: ShardLimits
+  readonly isPaused: (task: TaskRecord) => boolean
+  /** Is called for each task that leaves without a lease, and returns what it had reserved. */
+  readonly onLeave: (key: string) => void
+  /** Gets the tasks that must join their lines, and the number of those that were permitted. */
+  readonly onAnswer: (
+    refused: readonly TaskRecord[],
+    permittedCount: number,
+    asOfMs: number,
+  ) => void
+}
+
+interface AskingTask {
+  readonly task: TaskRecord
+  /** The version that passed the start conditions. Commands change a record in place. */
+  readonly version: number
+  readonly limitsVersion: number
+  /** The scopes for which the task has asked, if it has. */
+  readonly scopes: readonly LimitScope[] | undefined
+  /** The time at which the task was found to be due. */
+  readonly asOfMs: number
+  isAnswered: boolean
+}
+
+export class AskingTasks {
+  readonly #options: AskingTasksOptions
+  /** The tasks by key, in the order of their turns. */
+  readonly #tasks = new SlotMap<string, AskingTask>()
+
+  constructor(options: AskingTasksOptions) {
+    this.#options = options
+  }
+
+  get size(): number {
+    return this.#tasks.size
+  }
+
+  get isAwaitingAnswer(): boolean {
+    return this.#tasks.filter(({ isAnswered }) => !isAnswered).length > 0
+  }
+
+  /** Whether a task that has come from a wait list can now be leased. */
+  get hasPermittedWaiter(): boolean {
+    const { lanes } = this.#options.due()
+    const isWaiter = ({ task, isAnswered }: AskingTask): boolean =>
+      isAnswered && lanes.wasReleased(task.key)
+    return this.size > 0 && this.#tasks.filter(isWaiter).length > 0
+  }
+
+  has(key: string): boolean {
+    return this.#tasks.has(key)
+  }
+
+  /**
+   * Asks for the permits that these taken tasks lack, and holds the tasks meanwhile. Returns those
+   * that need none, unless they are to wait with the others.
+   */
+  add(tasks: readonly TaskRecord[], asOfMs: number, holdsAll = false): TaskRecord[] {
+    const { limits } = this.#options
+    const limitsVersion = limits.view.version
+    const asking: AskingTask[] = []
+    const others: TaskRecord[] = []
+    for (const task of tasks) {
+      const scopes = limits.findLackingScopes(task, asOfMs)
+      if (scopes === undefined && !holdsAll) {
+        others.push(task)
+        continue
+      }
+      const { version } = task
+      const held = {
+        task,
+        version,
+        limitsVersion,
+        scopes,
+        asOfMs,
+        isAnswered: scopes === undefined,
+      }
+      this.#tasks.set(task.key, held)
+      if (!held.isAnswered) asking.push(held)
+    }
+    if (asking.length > 0)
+      limits.permits?.askInPlace(asking, (answered) => this.#takeAnswer(answered, asOfMs))
+    return others
+  }
+
+  /**
+   * Lets go of the tasks whose records or limits have changed, and of those whose permits have
+   * expired. Call it before each pass, which might otherwise take such a task a second time.
+   */
+  sweep(): void {
+    if (this.size === 0) return
+    const isOver = (held: AskingTask): boolean =>
+      !this.#isUnchanged(held) || (held.isAnswered && this.#lacksPermit(held))
+    this.#putBack(this.#tasks.filter(isOver))
+  }
+
+  /**
+   * Returns up to `limit` tasks that may now be leased, and puts further ones back. The caller
+   * takes over what the returned tasks have reserved.
+   */
+  takePermitted(asOfMs: number, limit = Infinity): TaskRecord[] {
+    if (this.size === 0) return []
+    const permitted: TaskRecord[] = []
+    const others: AskingTask[] = []
+    for (const held of this.#tasks.filter(({ isAnswered }) => isAnswered)) {
+      // The time that a majority of clocks has reached goes back if one of them is corrected.
+      const mayStart = asOfMs >= held.asOfMs && !this.#options.isPaused(held.task)
+      if (mayStart && permitted.length < limit) permitted.push(held.task)
+      else others.push(held)
+    }
+    for (const { key } of permitted) this.#tasks.delete(key)
+    this.#putBack(others)
+    return permitted
+  }
+
+  clear(): void {
+    this.#putBack([...this.#tasks.values()])
+  }
+
+  #takeAnswer(answered: readonly AskingTask[], asOfMs: number): void {
+    const { limits, onLeave, onAnswer } = this.#options
+    const refused: TaskRecord[] = []
+    for (const held of answered) {
+      const { task } = held
+      if (this.#tasks.get(task.key) !== held) continue
+      if (!this.#isUnchanged(held)) this.#putBack([held])
+      // An older task of its line may have been refused after this one had asked.
+      else if (this.#lacksPermit(held) || limits.waiting.hasOlderTask(task)) {
+        this.#tasks.delete(task.key)
+        onLeave(task.key)
+        refused.push(task)
+      } else held.isAnswered = true
+    }
+    onAnswer(refused, answered.length - refused.length, asOfMs)
+  }
+
+  #lacksPermit({ task, scopes, asOfMs }: AskingTask): boolean {
+    const { limits } = this.#options
+    // A task that has not asked may have come from its line, with a permit that can expire.
+    if (scopes === undefined) return limits.findLackingScopes(task, asOfMs) !== undefined
+    return limits.permits?.held.has(task.key, scopes) !== true
+  }
+
+  #isUnchanged({ task: { key }, version, limitsVersion }: AskingTask): boolean {
+    const due = this.#options.due()
+    if (limitsVersion !== this.#options.limits.view.version) return false
+    return due.lanes.isTaken(key) && due.machine.readTask(key)?.version === version
+  }
+
+  /** Returns tasks to the front of their lanes, in their order. */
+  #putBack(tasks: readonly AskingTask[]): void {
+    const { due, limits, onLeave } = this.#options
+    for (const { task, asOfMs } of tasks.toReversed()) {
+      this.#tasks.delete(task.key)
+      limits.permits?.held.release(task.key)
+      onLeave(task.key)
+      if (due().lanes.isTaken(task.key)) due().putBackReady(task.key, asOfMs)
+    }
+  }
+}

@@ -1,0 +1,131 @@
+// Checks the webhooks that keep their place while they ask for their key's permit (LIMIT-34). A
+// failure means that such a task starts against a change, or that its wait holds up other tasks.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { Coordinator } from '#engine/dispatch/coordinator/coordinator'
+import { permitLimits } from '#engine/dispatch/limits/permit-calls'
+import { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
+import { countMostOpen, playScene, type Scene, webhookTo } from '../sim/scene.ts'
+import { duration } from '../sim/workload/wire.ts'
+
+const oneNode = { nodes: 1, replicationFactor: 1, shards: 2 }
+
+async function createQueue(scene: Scene, maxConcurrentDispatches: number): Promise<void> {
+  const queue = { queueId: 'q', defaultKeyLimit: { maxConcurrentDispatches } }
+  await scene.call('CreateQueue', { queue })
+  // A new coordinator first waits for a report of every shard.
+  await scene.pass(3)
+}
+
+const ofCustomer = (number: number) => ({
+  ...webhookTo(`host-${number % 50}`),
+  queue: 'q',
+  concurrencyKey: `customer-${number}`,
+})
+
+/** From now on, each answer of a coordinator is on its way for this long. */
+function delayAnswers(t: TestContext, scene: Scene, seconds: number): void {
+  const answer: Coordinator['answer'] = Reflect.get(Coordinator.prototype, 'answer')
+  t.mock.method(Coordinator.prototype, 'answer', async function (this: Coordinator, report: never) {
+    const reply = await answer.call(this, report)
+    await scene.pass(seconds)
+    return reply
+  })
+}
+
+test('a limit that does not bind sends no task to a line, even if other nodes steal it', (t) => {
+  const options = { shards: 1, webhook: { concurrency: 20 }, answer: () => ({ delayMs: 1_000 }) }
+  return playScene(options, async (scene) => {
+    await createQueue(scene, 5)
+    const { mock } = t.mock.method(WaitingTasks.prototype, 'park')
+    await scene.createTasks('t', 300, (at) => ofCustomer(at % 100))
+    const requests = await scene.awaitArrivals('t', 300)
+    assert.equal(mock.callCount(), 0)
+    assert.ok(countMostOpen(requests) > 50, `${countMostOpen(requests)} ran at once`)
+  })
+})
+
+test('a limit that binds holds for the tasks that other nodes steal', () => {
+  const options = { shards: 1, webhook: { concurrency: 10 }, answer: () => ({ delayMs: 1_000 }) }
+  return playScene(options, async (scene) => {
+    await createQueue(scene, 2)
+    await scene.createTasks('t', 240, (at) => ofCustomer(at % 12))
+    const requests = await scene.awaitArrivals('t', 240)
+    for (const ofKey of Map.groupBy(requests, ({ url }) => url).values())
+      assert.equal(countMostOpen(ofKey), 2)
+    assert.equal(new Set(requests.map(({ node }) => node)).size, 3)
+  })
+})
+
+const changes: Record<string, (scene: Scene) => Promise<unknown>> = {
+  'is cancelled': (scene) => scene.call('CancelTask', { taskId: 't-0' }),
+  'is paused': (scene) => scene.call('PauseQueue', { queueId: 'q' }),
+  'moves to a key that is full': (scene) =>
+    scene.call('UpdateTask', {
+      task: { taskId: 't-0', concurrencyKey: 'customer-1' },
+      updateMask: { paths: ['concurrency_key'] },
+    }),
+  'gets a limit that is full': (scene) =>
+    scene.call('UpdateQueue', {
+      queue: { queueId: 'q', rateLimit: { maxConcurrentDispatches: 1 } },
+      updateMask: { paths: ['rate_limit'] },
+    }),
+}
+
+for (const [name, change] of Object.entries(changes)) {
+  test(`a task that ${name} while it asks does not start, and frees its slot`, (t) => {
+    const answer = (url: string) => ({ delayMs: url.includes('host-1.') ? 20_000 : 10 })
+    return playScene({ ...oneNode, webhook: { concurrency: 2 }, answer }, async (scene) => {
+      await createQueue(scene, 1)
+      await scene.createTasks('running', 1, ofCustomer(1))
+      await scene.awaitArrivals('running', 1)
+      delayAnswers(t, scene, 0.2)
+      await scene.createTasks('t', 1, ofCustomer(0))
+      await scene.pass(0.05)
+      await change(scene)
+      await scene.pass(3)
+      await scene.createTasks('other', 1, {})
+      await scene.pass(0.1)
+      assert.deepEqual([scene.requests('t').length, scene.requests('other').length], [0, 1])
+    })
+  })
+}
+
+test('tasks without limits wait only once for a coordinator that has gone silent', (t) =>
+  playScene({ ...oneNode, shards: 4, webhook: { concurrency: 16 } }, async (scene) => {
+    await createQueue(scene, 1)
+    delayAnswers(t, scene, 60)
+    await scene.createTasks('t', 400, ofCustomer)
+    await scene.createTasks('free', 100, (at) => ({ delay: duration(50 * at) }))
+    const requests = await scene.awaitArrivals('free', 100)
+    const lateMs = Math.max(...requests.map(({ fromMs, scheduledMs }) => fromMs - scheduledMs))
+    assert.ok(lateMs < 1.5 * permitLimits.askMs, `one was ${lateMs} ms late`)
+    t.mock.restoreAll()
+    await scene.awaitArrivals('t', 400)
+  }))
+
+test('a task does not pass an earlier one of its key that has a permit and waits for a slot', () => {
+  const keyCount = 20
+  const answer = (url: string) => ({ delayMs: url.includes('slow') ? 20_000 : 50 })
+  const options = { ...oneNode, shards: 1, webhook: { concurrency: keyCount + 2 }, answer }
+  return playScene(options, async (scene) => {
+    await createQueue(scene, 1)
+    await scene.createTasks('slow', keyCount, (at) => ({
+      ...ofCustomer(at),
+      ...webhookTo(`slow-${at}`),
+    }))
+    await scene.createTasks('t-early', keyCount, ofCustomer)
+    await scene.pass(1)
+    await scene.call('UpdateQueue', {
+      queue: { queueId: 'q', defaultKeyLimit: { maxConcurrentDispatches: 5 } },
+      updateMask: { paths: ['default_key_limit'] },
+    })
+    await scene.pass(0.02)
+    await scene.createTasks('t-late', keyCount, (at) => ofCustomer(keyCount - 1 - at))
+    const requests = await scene.awaitArrivals('t', 2 * keyCount)
+    for (const [first] of Map.groupBy(requests, ({ url }) => url).values())
+      assert.match(first?.taskId ?? '', /early/)
+  })
+})
