@@ -22,6 +22,8 @@ interface KnownHost {
 const knownHostsMax = 4_096
 /** The key is a hash of the namespace and the address. Hosts that collide replace each other. */
 const knownHosts = new Map<number, KnownHost>()
+/** A pass asks for a task's host several times in a row, and so does the start of its attempt. */
+const last: { key: string; spec?: Uint8Array; host: string } = { key: '', host: '' }
 const slash = 0x2f
 const questionMark = 0x3f
 
@@ -30,6 +32,15 @@ const questionMark = 0x3f
  * valid one. The namespace is included because a host may throttle one tenant and not the others.
  */
 export function hostOfTask({ key, definition: { spec } }: Addressed): string {
+  if (spec !== last.spec || key !== last.key) {
+    last.host = findHost(key, spec)
+    last.key = key
+    last.spec = spec
+  }
+  return last.host
+}
+
+function findHost(key: string, spec: Uint8Array): string {
   const located = locateAddress(spec)
   if (located === undefined) return ''
   const { isBroker, from } = located

@@ -346,8 +346,10 @@ export class ResourceQueues {
       leased.size + planned.size === this.outstanding.size,
       'DISPATCH-2: a task holds each used connection',
     )
-    for (const { key } of planned.values())
-      assert(due.lanes.isTaken(key), 'DISPATCH-2: only a taken task reserves a connection')
+    assert(
+      planned.size === 0 || planned.filter(({ key }) => !due.lanes.isTaken(key)).length === 0,
+      'DISPATCH-2: only a taken task reserves a connection',
+    )
     assert(
       due.lanes.countWaitLists(of.type) <= (lists?.size ?? 0),
       'DISPATCH-3: hosts know who waits',

@@ -130,7 +130,7 @@ export class ReadyLanes {
     const id = this.#lanes.queue(lane).takeTurn()
     if (id === noId) return undefined
     const key = this.ids.keyOf(id)
-    this.#taken.set(key, findReleaser(this.#remove(id)))
+    this.#taken.set(key, findReleaser(this.#remove(id, key)))
     return key
   }
 
@@ -150,7 +150,7 @@ export class ReadyLanes {
   promote(key: string, lane: number): void {
     const place = this.#placeOf(key)
     if (place?.name !== '' || place.flow.lane.waitList !== '' || findReleaser(place) !== '') return
-    this.#remove(this.ids.find(key))
+    this.#remove(this.ids.find(key), key)
     this.add(key, lane, promotedShare)
   }
 
@@ -256,11 +256,11 @@ export class ReadyLanes {
 
   /** Moves a key from its wait list to the ready lanes, if it is parked. */
   releaseKey(key: string): void {
-    const waitList = this.waitListOf(key)
-    if (waitList === undefined) return
     const id = this.ids.find(key)
+    const waitList = this.storage.places[id]?.flow.lane.waitList
+    if (!waitList) return
     const home = this.#homes.get(id)
-    const { name, weight, flow } = this.#remove(id)
+    const { name, weight, flow } = this.#remove(id, key)
     const origin = buildNextOrigin(waitList, flow.origin)
     this.add(key, home, { origin, key: name, weight })
   }
@@ -269,7 +269,7 @@ export class ReadyLanes {
   takeKey(key: string): boolean {
     const id = this.ids.find(key)
     if (id === noId) return false
-    const place = this.#remove(id)
+    const place = this.#remove(id, key)
     this.#taken.set(key, place.flow.lane.waitList === '' ? '' : findReleaser(place))
     return true
   }
@@ -286,7 +286,7 @@ export class ReadyLanes {
     const id = this.ids.find(key)
     if (id === noId) return
     this.memory.refund(id)
-    this.#remove(id)
+    this.#remove(id, key)
   }
 
   /** Removes a key entirely. */
@@ -300,7 +300,7 @@ export class ReadyLanes {
     for (const waitList of this.#waitLists.values()) {
       for (const id of waitList.listAll().reverse()) {
         const [key, home] = [this.ids.keyOf(id), this.#homes.get(id)]
-        const { name, weight, flow } = this.#remove(id)
+        const { name, weight, flow } = this.#remove(id, key)
         const origin = { type: 'queue', queue: queueOfOrigin(flow.origin) } as const
         this.add(key, home, { origin, key: name, weight }, true)
       }
@@ -347,11 +347,11 @@ export class ReadyLanes {
   }
 
   /** Returns the place in which the id has waited. */
-  #remove(id: number): KeyTasks {
+  #remove(id: number, key: string): KeyTasks {
     const place = defined(this.storage.places[id], 'READY-2: a key with an id is in a lane')
     const { lane } = place.flow
     lane.remove(id)
-    this.memory.beginMove(id, this.ids.keyOf(id))
+    this.memory.beginMove(id, key)
     this.ids.delete(id)
     if (lane.waitList === '') this.#countReady(place.flow.origin, -1)
     else {

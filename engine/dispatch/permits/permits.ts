@@ -249,6 +249,8 @@ export class Permits {
   }
 
   audit(isFull: boolean): void {
+    // Without a limit, a shard has no coordinator and so can hold nothing.
+    if (this.#links.size === 0) return
     const links = [...this.#links.values()]
     this.held.audit(links, this.#demands.values(), isFull)
     const willExpire = this.held.unspent.size === 0 || this.#expiry !== undefined
