@@ -134,8 +134,8 @@ describe('every call', () => {
     assert.deepEqual(offenders(writes, hasRequestId), [
       // This method compares before it writes, so a retry changes nothing.
       '/sched.v1.ConfigService/DeclareApplication',
-    // A repetition deletes what is left, and `allow_missing` makes it succeed if nothing is.
-    '/sched.v1.ConfigService/DeleteApplication',
+      // A repetition deletes what is left, and `allow_missing` makes it succeed if nothing is.
+      '/sched.v1.ConfigService/DeleteApplication',
       // These methods contact another server and change no state.
       '/sched.v1.ConnectionService/TestConnection',
       '/sched.v1.NotificationService/TestNotificationChannel',

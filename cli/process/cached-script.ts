@@ -8,7 +8,7 @@ import type { Script } from 'node:vm'
 const fs = process.getBuiltinModule('node:fs')
 const vm = process.getBuiltinModule('node:vm')
 const { createRequire } = process.getBuiltinModule('node:module')
-const { dirname } = process.getBuiltinModule('node:path')
+const path = process.getBuiltinModule('node:path')
 const { crc32 } = process.getBuiltinModule('node:zlib')
 
 /** A cache file has a checksum, a line that names the commands, and then V8's data. */
@@ -38,7 +38,7 @@ export class CachedScript {
     this.cachedCommands = cache && !this.#script.cachedDataRejected ? cache.commands : []
     const module = { exports: {} }
     const run = this.#script.runInThisContext() as (...scope: unknown[]) => void
-    run(module, createRequire(file), dirname(file))
+    run(module, createRequire(file), path.dirname(file))
     this.exports = module.exports
   }
 
