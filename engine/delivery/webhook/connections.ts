@@ -201,8 +201,8 @@ export class Connections {
       if (connection === undefined) break
       if (!this.mayCarry(origin, connection, next, nowMs)) {
         this.close(origin, connection)
-        // If this attempt waited for a turn, it would close each connection that became free.
-        if (next.attempt.needsNewConnection && this.roomOf(origin) > 0) this.open(origin)
+        // If this attempt waited for any turn, it would close each connection that became free.
+        if (next.attempt.needsNewConnection && this.roomOf(origin) > 0) this.openNow(origin)
         continue
       }
       if (origin.isCheckingAddresses && connection.isAged(nowMs)) return
@@ -286,6 +286,8 @@ export class Connections {
   /** Returns whether the origin still needed the connection that it has waited to open. */
   private takeTurn(origin: Origin): boolean {
     this.setAwaitedTurn(origin, undefined)
+    // The wait for a turn says nothing about the host.
+    origin.patientFromMs = this.options.clock.monotonicMs()
     const isNeeded = origin.first !== undefined && this.roomOf(origin) > 0
     if (isNeeded) this.open(origin)
     this.serve(origin)
@@ -306,18 +308,20 @@ export class Connections {
 
   /** Opens a connection for the first waiting attempt, once its name can be looked up. */
   private open(origin: Origin): void {
-    const { clock, policy, resolve } = this.options
+    const { resolve } = this.options
     // Behind thousands of new names, the wait for a lookup can outlast the timeout (REUSE-3).
     const turn = origin.hasHostName ? resolve?.awaitTurn?.(origin.destination.host) : undefined
-    if (turn !== undefined) {
-      if (origin.awaitedTurn !== undefined) return
-      void turn.then(() => this.takeTurn(origin))
-      return this.setAwaitedTurn(origin, 'LOOKUP')
-    }
+    if (turn === undefined) return this.openNow(origin)
+    void turn.then(() => this.takeTurn(origin))
+    this.setAwaitedTurn(origin, 'LOOKUP')
+  }
+
+  private openNow(origin: Origin): void {
+    const { clock, policy } = this.options
     const first = defined(origin.queue.shift(), 'a connection is opened for a waiting attempt')
     const nowMs = clock.monotonicMs()
     const mayAge = origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs)
-    this.addConnection(origin, mayAge, nowMs).send(first, nowMs)
+    this.addConnection(origin, mayAge).send(first, nowMs)
   }
 
   /** Gives an origin one new connection in place of its idle ones. A failure is not reported. */
@@ -328,7 +332,7 @@ export class Connections {
     const old = this.origins.get(origin.name)
     if (old) for (const idle of old.connections) this.close(old, idle)
     this.origins.set(origin.name, origin)
-    const connection = this.addConnection(origin, true, this.options.clock.monotonicMs())
+    const connection = this.addConnection(origin, true)
     this.earlyAddresses.set(connection, addresses)
     for (const address of addresses) this.earlyCounts.set(address, countAt(address) + 1)
     connection.openEarly((isOpen) => {
@@ -346,7 +350,7 @@ export class Connections {
     this.earlyAddresses.delete(connection)
   }
 
-  private addConnection(origin: Origin, mayAge: boolean, nowMs: number): Connection {
+  private addConnection(origin: Origin, mayAge: boolean): Connection {
     const connection: Connection = new Connection({
       connector: this.options.connector,
       destination: origin.destination,
@@ -357,7 +361,6 @@ export class Connections {
       },
     })
     origin.connections.add(connection)
-    origin.grownMs = nowMs
     this.openCount += 1
     return connection
   }

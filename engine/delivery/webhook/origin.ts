@@ -27,8 +27,8 @@ export class Origin {
   ownLimit: number | undefined
   /** The number of connections that were kept for reuse. The origin is warm if it has any. */
   keptCount = 0
-  /** When the newest connection began to open, or the origin was last allowed more. */
-  grownMs = -Infinity
+  /** When the origin last got its turn, or was allowed more connections because it was slow. */
+  patientFromMs = -Infinity
   readonly addresses = new AddressHistory()
   addressesCheckedMs: number
   isCheckingAddresses = false
@@ -74,11 +74,11 @@ export class Origin {
   raiseAllowanceIfSlow(nowMs: number): void {
     const { patienceMs } = reuseLimits
     if (this.first === undefined) return
-    if (nowMs - Math.max(this.first.queuedMs, this.grownMs) < patienceMs) return
+    if (nowMs - Math.max(this.first.queuedMs, this.patientFromMs) < patienceMs) return
     let { requestMs } = this
     for (const { sentMs } of this.connections) requestMs = Math.max(requestMs, nowMs - sentMs)
     const needed = Math.ceil((this.queue.length * requestMs) / patienceMs)
     this.allowance = Math.max(this.allowance, this.connections.size + Math.max(1, needed))
-    this.grownMs = nowMs
+    this.patientFromMs = nowMs
   }
 }

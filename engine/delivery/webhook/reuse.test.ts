@@ -121,6 +121,19 @@ test('a slow host gets its connections after a second, and a busy one earns them
   assert.equal(busy.executor.connections.count, 1 + 6)
 })
 
+test('a connection that a busy host has earned does not prolong the wait for the others', async (t) => {
+  const { scene, executor, send } = await setUp(t)
+  scene.answer = () => {}
+  void send(5)
+  await until(() => scene.requests.length === 1)
+  scene.nowMs += reuseLimits.patienceMs - 1
+  void send(reuseLimits.waitsMax)
+  assert.equal(executor.connections.count, 2)
+  scene.nowMs += 1
+  void send()
+  assert.equal(executor.connections.count, executor.inFlight)
+})
+
 test('an attempt that cannot be repeated avoids idle connections on a crowded node (REUSE-1)', async (t) => {
   for (const crowdHostsMin of [1, Infinity]) {
     const { scene, send, accepted } = await setUp(t, { crowdHostsMin })
