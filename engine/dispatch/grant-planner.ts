@@ -7,15 +7,17 @@
 import { assert } from '#base/assert'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { isWaitList, orderWaitList } from '#engine/dispatch/lanes/wait-list'
+import { isWaitList } from '#engine/dispatch/lanes/wait-list'
 import { contentBytes, isTooLateToStart, namespaceOf, type TaskRecord } from '#machine'
 import { InheritedBacklog } from './inherited-backlog.ts'
 import { LaneFiller } from './lane-filler.ts'
 import type { Contender } from './slots/lane-turns.ts'
 import type { DispatchOptions } from './dispatch-options.ts'
 import { ArchiveWait } from './wait-lists/archive-wait.ts'
+import { takeBlockedFollowers } from './hosts/blocked-followers.ts'
 import { HandshakeWaits } from './hosts/handshake-waits.ts'
 import type { ResourceQueues } from './hosts/resource-queues.ts'
+import { isAwaited } from './pass/awaited-tasks.ts'
 import { pauseCondition, StartConditions } from './pass/start-conditions.ts'
 import { SlotLanes } from './slots/slot-lanes.ts'
 import { WaitTimeouts } from './wait-lists/wait-timeouts.ts'
@@ -61,6 +63,8 @@ export class GrantPlanner {
   /** True if this pass found ready tasks, but other shards had taken all executor slots. */
   isWaitingItsTurn = false
   #hasLargeBacklog = false
+  /** True if the last pass reported an awaited result, which may have made another task due. */
+  #followsAwaitedResult = false
   /** The executor's slots that this shard holds for its next entry, and for `#asking`. */
   #slotCount = 0
   readonly #options: DispatchOptions
@@ -117,7 +121,7 @@ export class GrantPlanner {
   }
 
   #createAskingTasks(laneSet: SlotLanes): AskingTasks {
-    const { limits, requestPass } = this.#options
+    const { hosts, limits, requestPass } = this.#options
     return new AskingTasks({
       due: this.#contender.due,
       limits,
@@ -127,9 +131,12 @@ export class GrantPlanner {
         this.#handshakes?.cancelGrant(key)
         for (const queues of this.#resources) queues.cancelGrant(key)
       },
-      onAnswer: (refused, permittedCount, asOfMs) => {
-        for (const task of refused) this.#park(task, nameWaitList(task), asOfMs)
-        if (isMostlyBlocked(refused.length, permittedCount)) laneSet.noteRefused(refused)
+      onAnswer: (answered) => {
+        const { refused, permitted, asOfMs } = answered
+        const shard = { due: this.#contender.due(), hosts, limits }
+        const followers = takeBlockedFollowers(shard, answered, grantsPerEntryMax)
+        for (const task of [...refused, ...followers]) this.#park(task, nameWaitList(task), asOfMs)
+        if (isMostlyBlocked(refused.length, permitted.length)) laneSet.noteRefused(refused)
         requestPass()
       },
     })
@@ -168,8 +175,9 @@ export class GrantPlanner {
       this.#lanes.isFilling ||
       this.#backlog.readsMax !== undefined ||
       this.waitsForResources ||
-      this.#asking.hasPermittedWaiter ||
-      session.hasAwaitedResult
+      this.#asking.hasAwaitedPermit ||
+      session.hasAwaitedResult ||
+      this.#followsAwaitedResult
     )
   }
 
@@ -181,6 +189,7 @@ export class GrantPlanner {
     this.#sweepAsking()
     this.#handshakes?.begin(this.#options.clock.monotonicMs())
     this.isWaitingItsTurn = false
+    this.#followsAwaitedResult = this.#options.session.hasAwaitedResult
   }
 
   /** Must be called once the plan of a proposed entry has been settled. */
@@ -326,7 +335,7 @@ export class GrantPlanner {
     const { session, replica } = this.#options
     const { sessionId } = session
     const keys = tasks.map((task) => task.key)
-    const isAwaited = tasks.map((task) => this.#isPartOfBacklog(task))
+    const areAwaited = tasks.map((task) => isAwaited(task, replica.due.lanes))
     this.#leader.onGrant(startedMs)
     const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
     const settle: WorkPlan['settle'] = (error, [, outcome]) => {
@@ -343,17 +352,10 @@ export class GrantPlanner {
         const task = due.machine.readTask(keys[position] ?? '')
         if (task === undefined) continue
         session.start(task, due.machine)
-        if (isAwaited[position] === true) session.markAwaited(task.number)
+        if (areAwaited[position] === true) session.markAwaited(task.number)
       }
     }
     return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
-  }
-
-  /** Returns whether other tasks probably wait for the result of a taken task. */
-  #isPartOfBacklog({ key, definition }: TaskRecord): boolean {
-    const { lanes } = this.#options.replica.due
-    const isOrdered = definition.extra?.orderingKey !== undefined
-    return lanes.wasReleased(key) || (isOrdered && lanes.parkedCount(orderWaitList) > 0)
   }
 
   #findPause({ key, definition: { queue, extra } }: TaskRecord): string | undefined {

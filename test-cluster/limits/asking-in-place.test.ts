@@ -7,6 +7,7 @@ import { test, type TestContext } from 'node:test'
 import { Coordinator } from '#engine/dispatch/coordinator/coordinator'
 import { permitLimits } from '#engine/dispatch/limits/permit-calls'
 import { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import { countMostOpen, playScene, type Scene, webhookTo } from '../sim/scene.ts'
 import { duration } from '../sim/workload/wire.ts'
 
@@ -129,3 +130,33 @@ test('a task does not pass an earlier one of its key that has a permit and waits
       assert.match(first?.taskId ?? '', /early/)
   })
 })
+
+test('a task starts on a busy node while the limits of other keys keep changing', () =>
+  playScene(oneNode, async (scene) => {
+    for (const machine of scene.cluster.machines) machine.utilization = 0.7
+    await createQueue(scene, 1)
+    await scene.createTasks('t', 10, (at) => ({ ...ofCustomer(at), delay: duration(300) }))
+    for (let at = 0; at < 40; at += 1) {
+      const limit = { maxConcurrentDispatches: 2 }
+      await scene.call('SetKeyLimit', { queueId: 'q', key: `new-${at}`, limit })
+      await scene.pass(0.03)
+    }
+    assert.equal(scene.requests('t').length, 10)
+  }))
+
+test('LIMIT-38: blocked keys do not keep a host with two connections from other queues', () =>
+  playScene({ ...oneNode, webhook: { connectionsPerOrigin: 2 } }, async (scene) => {
+    const keyCount = 600
+    const defaultKeyLimit = { maxDispatchesPerSecond: 0.001 }
+    await scene.call('CreateQueue', { queue: { queueId: 'q', defaultKeyLimit } })
+    await scene.createTasks('first', keyCount, ofCustomer)
+    await scene.awaitArrivals('first', keyCount)
+    const dueMs = scene.nowMs + 2_000
+    const blocked = { ...webhookTo('app'), priority: 5, scheduleTime: toTimestamp(dueMs) }
+    await scene.createTasks('blocked', keyCount, (at) => ({ ...ofCustomer(at), ...blocked }))
+    await scene.createTasks('other', 1, { scheduleTime: toTimestamp(dueMs + 20) })
+    const [other] = await scene.awaitArrivals('other', 1)
+    const lateMs = (other?.fromMs ?? Infinity) - dueMs
+    assert.ok(lateMs < 200, `it was ${lateMs} ms late`)
+    assert.equal(scene.requests('blocked').length, 0)
+  }))

@@ -6,8 +6,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { loadLimits } from '#engine/kernel/load/load-limits'
 import type { SchedNode } from '#engine/node/node'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import { type Load, type LoadOptions, playLoad } from './loads.ts'
-import { playScene } from './scene.ts'
+import { playScene, type Scene, webhookTo } from './scene.ts'
 import { duration } from './workload/wire.ts'
 
 /** This node is saturated by a few hundred tasks a second. */
@@ -44,27 +45,52 @@ test('PEAK-9: a steady load shares passes long before it saturates the thread', 
     assert.ok(seen.utilization < 0.6 && seen.delayP99Ms < 500, JSON.stringify(seen))
   }))
 
-const chains = {
-  'a limit': { queue: 'serial' },
-  "a key's limit": { queue: 'customers', concurrencyKey: 'c' },
-  'an ordering key': { orderingKey: 'o', taskId: '' },
+const ofCustomer = { queue: 'customers', concurrencyKey: 'c' }
+const chainLength = 40
+const createAll = (task: object) => (scene: Scene, name: string) =>
+  scene.createTasks(name, chainLength, { ...task, delay: duration(1_000) })
+
+const chains: Record<string, (scene: Scene, name: string) => Promise<unknown>> = {
+  'a limit': createAll({ queue: 'serial' }),
+  "a key's limit": createAll(ofCustomer),
+  'an ordering key': createAll({ orderingKey: 'o', taskId: '' }),
+  'the ordering key of a limited key': createAll({ ...ofCustomer, orderingKey: 'o', taskId: '' }),
+  'a group': (scene, taskId) => {
+    const task = { ...ofCustomer, ...webhookTo('app') }
+    const children = Array.from({ length: chainLength - 1 }, (_, at) => ({
+      name: `c${at}`,
+      task,
+      after: at === 0 ? [] : [`c${at - 1}`],
+    }))
+    return scene.call('CreateGroup', { task: { ...task, taskId }, children })
+  },
+  'a backfill': async (scene, scheduleId) => {
+    const spec = { cron: ['0 0 * * *'] }
+    const overlapPolicy = 'OVERLAP_POLICY_BUFFER_ALL'
+    const schedule = { scheduleId, spec, overlapPolicy, taskTemplate: webhookTo('app') } as const
+    await scene.call('CreateSchedule', { schedule })
+    const startTime = toTimestamp(scene.nowMs - (chainLength + 1) * 86_400_000)
+    const endTime = toTimestamp(scene.nowMs - 86_400_000)
+    await scene.call('BackfillSchedule', { scheduleId, startTime, endTime, maxPerSecond: 1_000 })
+  },
 }
 
-for (const [name, task] of Object.entries(chains)) {
+for (const [name, create] of Object.entries(chains)) {
   test(`PEAK-9: tasks that ${name} runs one at a time are as fast on a busy node`, () =>
-    playScene({ nodes: 1, replicationFactor: 1, shards: 4 }, async (scene) => {
+    playScene({ shards: 4 }, async (scene) => {
       const one = { maxConcurrentDispatches: 1 }
       await scene.call('CreateQueue', { queue: { queueId: 'serial', rateLimit: one } })
       await scene.call('CreateQueue', { queue: { queueId: 'customers', defaultKeyLimit: one } })
-      const measureMs = async (utilization: number): Promise<number> => {
-        for (const machine of scene.cluster.machines) machine.utilization = utilization
+      const measureMs = async (percent: number): Promise<number> => {
+        for (const machine of scene.cluster.machines) machine.utilization = percent / 100
+        await scene.pass(3)
         const before = scene.requests().length
-        await scene.createTasks(`at${utilization}`, 100, { ...task, delay: duration(5_000) })
-        await scene.waitUntil(() => scene.requests().length === before + 100)
+        await create(scene, `at${percent}`)
+        await scene.waitUntil(() => scene.requests().length === before + chainLength)
         const starts = scene.requests().slice(before)
         return (starts.at(-1)?.fromMs ?? Infinity) - (starts[0]?.fromMs ?? 0)
       }
-      const [idleMs, busyMs] = [await measureMs(0), await measureMs(0.6)]
+      const [idleMs, busyMs] = [await measureMs(0), await measureMs(60)]
       assert.ok(busyMs < idleMs + 2 * loadLimits.batchMsMax, `${busyMs} ms instead of ${idleMs}`)
     }))
 }

@@ -402,6 +402,12 @@ export class ResourceQueues {
     }
   }
 
+  /** Names the list on which the task would wait for its host. */
+  nameWaitList(task: TaskRecord): string {
+    const host = this.hostOf(task)
+    return this.waitListOf(task, host, this.findRoute(task, host))
+  }
+
   /** Returns the list on which the task must wait for its host, or undefined if it may start. */
   private findWaitList(task: TaskRecord, host: string, due: DueTasks): string | undefined {
     const nowMs = this.monotonicMs()

@@ -9,6 +9,7 @@ import { SlotMap } from '#base/slot-map'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { TaskRecord } from '#machine'
 import type { LimitScope } from '../limits/limit-view.ts'
+import { isAwaited } from '../pass/awaited-tasks.ts'
 import type { ShardLimits } from './shard-limits.ts'
 
 export interface AskingTasksOptions {
@@ -17,18 +18,22 @@ export interface AskingTasksOptions {
   readonly isPaused: (task: TaskRecord) => boolean
   /** Is called for each task that leaves without a lease, and returns what it had reserved. */
   readonly onLeave: (key: string) => void
-  /** Gets the tasks that must join their lines, and the number of those that were permitted. */
-  readonly onAnswer: (
-    refused: readonly TaskRecord[],
-    permittedCount: number,
-    asOfMs: number,
-  ) => void
+  readonly onAnswer: (answered: AnsweredTasks) => void
+}
+
+export interface AnsweredTasks {
+  /** These are still taken, and must join their lines. */
+  readonly refused: readonly TaskRecord[]
+  readonly permitted: readonly TaskRecord[]
+  /** The time at which they were found to be due. */
+  readonly asOfMs: number
 }
 
 interface AskingTask {
   readonly task: TaskRecord
   /** The version that passed the start conditions. Commands change a record in place. */
   readonly version: number
+  /** The version of all limits. While it lasts, the task's scopes need not be looked up again. */
   readonly limitsVersion: number
   /** The scopes for which the task has asked, if it has. */
   readonly scopes: readonly LimitScope[] | undefined
@@ -54,12 +59,12 @@ export class AskingTasks {
     return this.#tasks.filter(({ isAnswered }) => !isAnswered).length > 0
   }
 
-  /** Whether a task that has come from a wait list can now be leased. */
-  get hasPermittedWaiter(): boolean {
+  /** Whether a task for which others wait can now be leased (PEAK-9). */
+  get hasAwaitedPermit(): boolean {
     const { lanes } = this.#options.due()
-    const isWaiter = ({ task, isAnswered }: AskingTask): boolean =>
-      isAnswered && lanes.wasReleased(task.key)
-    return this.size > 0 && this.#tasks.filter(isWaiter).length > 0
+    const isUrgent = ({ task, isAnswered }: AskingTask): boolean =>
+      isAnswered && isAwaited(task, lanes)
+    return this.size > 0 && this.#tasks.filter(isUrgent).length > 0
   }
 
   has(key: string): boolean {
@@ -99,8 +104,8 @@ export class AskingTasks {
   }
 
   /**
-   * Lets go of the tasks whose records or limits have changed, and of those whose permits have
-   * expired. Call it before each pass, which might otherwise take such a task a second time.
+   * Lets go of the tasks whose records have changed, and of those whose permits have expired or no
+   * longer cover their limits. Call it before each pass, which might take such a task again.
    */
   sweep(): void {
     if (this.size === 0) return
@@ -134,7 +139,10 @@ export class AskingTasks {
 
   #takeAnswer(answered: readonly AskingTask[], asOfMs: number): void {
     const { limits, onLeave, onAnswer } = this.#options
+    // The leadership has ended, or the node is stopping and may have closed its store.
+    if (limits.permits === undefined) return
     const refused: TaskRecord[] = []
+    const permitted: TaskRecord[] = []
     for (const held of answered) {
       const { task } = held
       if (this.#tasks.get(task.key) !== held) continue
@@ -144,21 +152,24 @@ export class AskingTasks {
         this.#tasks.delete(task.key)
         onLeave(task.key)
         refused.push(task)
-      } else held.isAnswered = true
+      } else {
+        held.isAnswered = true
+        permitted.push(task)
+      }
     }
-    onAnswer(refused, answered.length - refused.length, asOfMs)
+    onAnswer({ refused, permitted, asOfMs })
   }
 
-  #lacksPermit({ task, scopes, asOfMs }: AskingTask): boolean {
+  #lacksPermit({ task, scopes, limitsVersion, asOfMs }: AskingTask): boolean {
     const { limits } = this.#options
     // A task that has not asked may have come from its line, with a permit that can expire.
-    if (scopes === undefined) return limits.findLackingScopes(task, asOfMs) !== undefined
+    if (scopes === undefined || limitsVersion !== limits.view.version)
+      return limits.findLackingScopes(task, asOfMs) !== undefined
     return limits.permits?.held.has(task.key, scopes) !== true
   }
 
-  #isUnchanged({ task: { key }, version, limitsVersion }: AskingTask): boolean {
+  #isUnchanged({ task: { key }, version }: AskingTask): boolean {
     const due = this.#options.due()
-    if (limitsVersion !== this.#options.limits.view.version) return false
     return due.lanes.isTaken(key) && due.machine.readTask(key)?.version === version
   }
 
