@@ -94,6 +94,18 @@ for (const [name, change] of Object.entries(changes)) {
   })
 }
 
+test("a task that is cancelled while it asks does not keep its key's slot", (t) =>
+  playScene({ ...oneNode, shards: 1 }, async (scene) => {
+    await createQueue(scene, 1)
+    delayAnswers(t, scene, 0.2)
+    await scene.createTasks('cancelled', 1, ofCustomer(0))
+    await scene.pass(0.05)
+    await scene.call('CancelTask', { taskId: 'cancelled-0' })
+    await scene.createTasks('next', 1, ofCustomer(0))
+    const [{ fromMs, scheduledMs } = assert.fail()] = await scene.awaitArrivals('next', 1)
+    assert.ok(fromMs - scheduledMs < permitLimits.validMs / 2, `${fromMs - scheduledMs} ms late`)
+  }))
+
 test('tasks without limits wait only once for a coordinator that has gone silent', (t) =>
   playScene({ ...oneNode, shards: 4, webhook: { concurrency: 16 } }, async (scene) => {
     await createQueue(scene, 1)

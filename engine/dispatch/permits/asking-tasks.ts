@@ -145,8 +145,10 @@ export class AskingTasks {
     const permitted: TaskRecord[] = []
     for (const held of answered) {
       const { task } = held
-      if (this.#tasks.get(task.key) !== held) continue
-      if (!this.#isUnchanged(held)) this.#putBack([held])
+      if (this.#tasks.get(task.key) !== held) {
+        // The task has left before its permit came, which would now block its key until it expires.
+        if (!this.#tasks.has(task.key)) limits.permits.held.release(task.key)
+      } else if (!this.#isUnchanged(held)) this.#putBack([held])
       // An older task of its line may have been refused after this one had asked.
       else if (this.#lacksPermit(held) || limits.waiting.hasOlderTask(task)) {
         this.#tasks.delete(task.key)
