@@ -169,7 +169,7 @@ test('an outdated file is a problem, and fails the drill', async (t) => {
   await until(`restore ${old} --dry-run`, /Command failed[^]*has moved its backups/)
 
   await a.run(`recovery-file --directory ${a.etc}`)
-  await until('problems', /^(?![^]*recovery file)[^]*1 problem in/)
+  await until('problems', /^Everything in namespace default is fine/)
   const current = saveRecoveryFile(t, a)
   await a.run(`restore ${current} --dry-run`)
   const rootKey = fs.readFileSync(join(a.etc, 'root.key'), 'utf8').trim()
