@@ -175,7 +175,7 @@ export class GrantPlanner {
       this.#lanes.isFilling ||
       this.#backlog.readsMax !== undefined ||
       this.waitsForResources ||
-      this.#asking.hasAwaitedPermit ||
+      this.#asking.hasUrgentPermit ||
       session.hasAwaitedResult ||
       this.#followsAwaitedResult
     )

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { playScene } from '../sim/scene.ts'
+import { duration } from '../sim/workload/wire.ts'
 
 test('slow rates start with their burst, and survive failovers and a restart', () =>
   playScene({}, async (scene) => {
@@ -31,4 +32,25 @@ test('slow rates start with their burst, and survive failovers and a restart', (
     await scene.start()
     await scene.pass(5)
     assert.deepEqual(count(), [100, 20])
+  }))
+
+test("a busy leader that hands over its shard loses hardly any of its keys' hourly tokens", () =>
+  playScene({ shards: 1 }, async (scene) => {
+    const defaultKeyLimit = { maxDispatchesPerSecond: 1 / 3_600 }
+    await scene.call('CreateQueue', { queue: { queueId: 'sms', defaultKeyLimit } })
+    for (const machine of scene.cluster.machines) machine.utilization = 0.7
+    await scene.pass(3)
+    await scene.createTasks('sms', 100, (at) => ({
+      queue: 'sms',
+      concurrencyKey: `${at}`,
+      delay: duration(500 + 20 * at),
+    }))
+    await scene.pass(1.5)
+    await scene.call('TransferLeader', {
+      shardId: 1,
+      targetNodeId: 1 + ((await scene.leaderOf(1)) % 3),
+    })
+    await scene.pass(5)
+    // The tokens that are being stored or spent at that very moment can still be lost.
+    assert.ok(scene.requests().length >= 98, `only ${scene.requests().length} have started`)
   }))

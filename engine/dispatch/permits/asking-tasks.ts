@@ -40,6 +40,8 @@ interface AskingTask {
   /** The time at which the task was found to be due. */
   readonly asOfMs: number
   isAnswered: boolean
+  /** True once the task has a token that takes its key over a second to earn. */
+  hasScarceToken: boolean
 }
 
 export class AskingTasks {
@@ -59,11 +61,14 @@ export class AskingTasks {
     return this.#tasks.filter(({ isAnswered }) => !isAnswered).length > 0
   }
 
-  /** Whether a task for which others wait can now be leased (PEAK-9). */
-  get hasAwaitedPermit(): boolean {
+  /**
+   * Whether a task can now be leased that should not wait for a batch (PEAK-9). Either others wait
+   * for it, or it has a scarce token, which would be lost if the leader changed meanwhile.
+   */
+  get hasUrgentPermit(): boolean {
     const { lanes } = this.#options.due()
-    const isUrgent = ({ task, isAnswered }: AskingTask): boolean =>
-      isAnswered && isAwaited(task, lanes)
+    const isUrgent = ({ task, isAnswered, hasScarceToken }: AskingTask): boolean =>
+      hasScarceToken || (isAnswered && isAwaited(task, lanes))
     return this.size > 0 && this.#tasks.filter(isUrgent).length > 0
   }
 
@@ -94,6 +99,7 @@ export class AskingTasks {
         scopes,
         asOfMs,
         isAnswered: scopes === undefined,
+        hasScarceToken: false,
       }
       this.#tasks.set(task.key, held)
       if (!held.isAnswered) asking.push(held)
@@ -156,6 +162,8 @@ export class AskingTasks {
         refused.push(task)
       } else {
         held.isAnswered = true
+        const limit = limits.view.limitOf(held.scopes?.[0] ?? '')
+        held.hasScarceToken = limit !== undefined && limit.ratePerSecond < 1
         permitted.push(task)
       }
     }
