@@ -4,6 +4,9 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { encodeTransferredTask } from '#engine/shard/codec/transferred-task'
+import { workDefinition } from '#engine/testing/solo-matcher'
+import { buildInitialTask } from '#machine'
 import { all, application, job, NonRetryableError } from '#sdk'
 import { app as receiver, startRecordingCluster } from './testing/recorded-cluster.ts'
 
@@ -97,6 +100,24 @@ test('PROBLEM-6: a new failure is not mistaken for a settled one that has gone',
   assert.equal(await countOpen(), 1)
   await client.deleteTask('new')
   assert.equal(await countOpen(), 0)
+})
+
+test('PROBLEM-6: an undeleted dead letter does not stay hidden behind a settled one', async (t) => {
+  const { client, clock, fail, repair, countOpen } = await startBilling(t, 1)
+  await fail('purged')
+  await client.deleteTask('purged')
+  await fail('a', 'b')
+  await repair('a', 'b')
+  assert.equal(await countOpen(), 0)
+  await client.deleteTask('a')
+  const atMs = clock.now().getTime()
+  const definition = workDefinition(atMs)
+  const fields = { key: 'default/purged', definition, requests: [], origin: undefined }
+  const created = buildInitialTask(fields, { number: 1, atMs })
+  const record = encodeTransferredTask({ ...created, state: 'FAILED', endedAtMs: atMs })
+  await client.call('UndeleteTasks', { records: [record] })
+  await clock.advance('5m')
+  assert.equal(await countOpen(), 1)
 })
 
 test("a failed child is settled only if its parent's copy has done the same work", async (t) => {

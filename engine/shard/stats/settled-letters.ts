@@ -2,7 +2,7 @@
 // are no longer a problem. No counter or index tells them apart, so a queue's dead letters are
 // read, and the result is kept until a rerun ends.
 //   PROBLEM-6. A dead letter counts as open until it has been read and found settled. A count that
-//       is out of date therefore never hides a failure.
+//       is out of date therefore hides no new failure, and an undeleted one only for minutes.
 
 import { type Clock, nextTurn } from '#base/clock'
 import {
@@ -36,7 +36,10 @@ export const settledLimits = {
   pageSize: 100,
   /** How long one request waits for scans. The next one continues them. */
   waitMsMax: 500,
-  /** Open dead letters are read again after this time, since a late success has no event. */
+  /**
+   * Dead letters are read again after this time. A late success has no event, and neither has an
+   * undeleted dead letter that takes the place of a settled one.
+   */
   renewAfterMs: 300_000,
 } as const
 
@@ -181,9 +184,9 @@ export class SettledLetters {
     const expected = scan.deadAtStart + scan.failedSince
     // Undeleted dead letters come back without an event.
     if (dead > expected) return true
+    if (this.#clock.monotonicMs() > scan.startedMs + settledLimits.renewAfterMs) return true
     if (scan.countSettled(dead) === dead) return false
-    const isOld = this.#clock.monotonicMs() > scan.startedMs + settledLimits.renewAfterMs
-    return scan.isStale || isOld || (dead < expected && scan.settled > 0)
+    return scan.isStale || (dead < expected && scan.settled > 0)
   }
 
   async #readPage(source: Source, queue: string): Promise<void> {
