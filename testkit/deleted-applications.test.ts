@@ -91,6 +91,23 @@ test('RESOURCE-11: only what the application has declared, and nobody needs, is 
   assert.deepEqual((await readAll()).jobs, ['shop2/x'])
 })
 
+test('a queue stays for its dead letters, which could not run again without it', async (t) => {
+  const { client, clock, declare, create, lease, remove } = await open(t)
+  await declare('1', { resources: queues('own'), jobs: [inQueue('pay', 'own')] })
+  const taskId = await create(forJob('pay'))
+  await clock.advance(10)
+  for (const { report } of await lease('1', { queues: ['own'] })) {
+    await client.call('FailTask', { report, failed: { permanent: true } })
+  }
+  await clock.advance('40s')
+  assert.deepEqual(await remove(), [
+    'delete job pay',
+    'none queue own: stays, because it has 1 dead letter',
+  ])
+  await client.deleteTask(taskId)
+  assert.deepEqual(await remove(), ['delete queue own'])
+})
+
 test('workers prevent the deletion, and no stored declaration undoes it', async (t) => {
   const { client, clock, declare, showUp, readAll } = await open(t)
   const request = { application: 'shop' }

@@ -74,8 +74,11 @@ export class ApplicationUsers {
     if (schedule !== undefined) return `the schedule ${schedule} uses it`
     if (!this.#hasAllSchedules) return 'there are too many schedules to check whether one uses it'
     const name = { namespace: this.#application.namespace, id: queue }
-    const count = liveCount(await readQueueNumbers(this.#context, name, this.#around.call))
-    return count === 0 ? undefined : `it has ${formatCount(count, 'unfinished task')}`
+    const numbers = await readQueueNumbers(this.#context, name, this.#around.call)
+    const [live, dead] = [liveCount(numbers), numbers.byState.FAILED]
+    if (live > 0) return `it has ${formatCount(live, 'unfinished task')}`
+    // Without its queue, a dead letter cannot be rerun, and a redrive ignores the queue's limits.
+    return dead === 0 ? undefined : `it has ${formatCount(dead, 'dead letter')}`
   }
 
   #findOtherApplication(queue: string): string | undefined {
