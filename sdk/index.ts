@@ -108,13 +108,7 @@ export { all, type AllOptions, type GroupEnqueueOptions } from './jobs/group.ts'
 export type { Group, GroupMember, Member, Members } from './jobs/group.ts'
 export { type Implementation, type Job, job } from './jobs/job.ts'
 export { JobFailed } from './jobs/job-failed.ts'
-export type {
-  JobHandle,
-  JobProgress,
-  JobUpdate,
-  ResultOptions,
-  SignalOptions,
-} from './jobs/job-handle.ts'
+export type { JobHandle, JobUpdate, ResultOptions, SignalOptions } from './jobs/job-handle.ts'
 export type {
   JobBulkOptions,
   JobCounts,

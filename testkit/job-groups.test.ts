@@ -68,6 +68,21 @@ test('a producer that broke off starts over, and nothing runs twice or too soon'
   assert.deepEqual(ran.toSorted(), texts.toSorted())
 })
 
+test('a job that has reported progress, but started nothing yet, has no counts', async (t) => {
+  const { client } = await startShardedCluster(t)
+  const prepare = job('prepare', { run: (text: string) => text })
+  application({ name: 'shop', jobs: [prepare], client })
+  const handle = await prepare.enqueue('a')
+  const poll = { workerId: 'w', queues: ['default'], wait: { seconds: 5 } }
+  const [assignment] = (await client.call('LeaseTasks', poll)).assignments
+  const report = { taskId: handle.id, leaseToken: assignment?.attempt?.leaseToken ?? '' }
+  await client.call('HeartbeatTask', { report, progress: { done: 1, total: 2 } })
+  // With counts of zero, a program that waits until no child is unfinished would stop now.
+  assert.equal(await handle.progress(), undefined)
+  assert.deepEqual(await handle.reportedProgress(), { done: 1, total: 2, message: '' })
+  await client.call('CompleteTask', { report })
+})
+
 test('large members are split by size, and a truncated result is not read', async (t) => {
   const { echo, join } = await working(t)
   const members = Array.from({ length: 24 }, () => echo.with('x'.repeat(200_000)))

@@ -101,15 +101,6 @@ const goComments: Table = {
     'Like [net/http.MethodPut]; a node returns it as [HTTPMethodPut]. Default POST.',
 }
 
-const reportedFields = [
-  '\t// What the running attempt has reported, if this comes from [JobHandle.Progress].',
-  '\tDone float64 `api:"-"`',
-  '\t// It is 0 if the handler does not know how much work there is.',
-  '\tTotal float64 `api:"-"`',
-  '\t// The text of the report.',
-  '\tMessage string `api:"-"`',
-]
-
 const existingField = [
   '\t// Set by Create if the same request id or dedupe key had made the task before.',
   '\tExisting bool `api:"-"`',
@@ -155,7 +146,6 @@ function declareStruct(message: protobuf.Type): string[] {
     ]
   })
   if (message.name === 'Task') members.push(...existingField)
-  if (message.name === 'GroupProgress') members.push(...reportedFields)
   return [...formatTypeComment(message), `type ${formatName(message)} struct {`, ...members, '}']
 }
 

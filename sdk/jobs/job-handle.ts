@@ -38,26 +38,6 @@ export interface JobUpdate {
   readonly lines: readonly LogLine[]
 }
 
-/** The counts of a job's group, and the progress that its running attempt has reported, if any. */
-export interface JobProgress extends GroupProgress {
-  readonly done?: number
-  /** It is 0 if the handler does not know how much work there is. */
-  readonly total?: number
-  readonly message?: string
-}
-
-/** It is not sealed, so a program that waits for the job's children goes on waiting. */
-const emptyGroup: GroupProgress = {
-  totalCount: 0,
-  unfinishedCount: 0,
-  completedCount: 0,
-  failedCount: 0,
-  cancelledCount: 0,
-  sealed: false,
-  toleratedFailures: 0,
-  deadlineTime: undefined,
-}
-
 function readReportedProgress({ inFlightAttempt }: Task): JobUpdate['progress'] {
   const { done = 0, total = 0, progress: message = '' } = inFlightAttempt ?? {}
   return done || total || message ? { done, total, message } : undefined
@@ -121,13 +101,18 @@ export class JobHandle<Result = unknown> {
   }
 
   /**
-   * Returns what the running attempt has reported, and the counts of the jobs that this job started
-   * or, if it started none, of those that it waits for. Without either, it returns undefined.
+   * Returns the counts of the jobs that this job started or, if it started none, of the jobs that
+   * it waits for. Returns undefined if there are neither. For the handler's own report, see
+   * {@link reportedProgress}.
    */
-  async progress(): Promise<JobProgress | undefined> {
-    const task = this.#checkJob(await this.#owner.client().getTask(this.id))
-    const [group, reported] = [task.started ?? task.awaited, readReportedProgress(task)]
-    return reported === undefined ? group : { ...(group ?? emptyGroup), ...reported }
+  async progress(): Promise<GroupProgress | undefined> {
+    const { started, awaited } = this.#checkJob(await this.#owner.client().getTask(this.id))
+    return started ?? awaited
+  }
+
+  /** Returns the progress of the running attempt, if it has reported any. */
+  async reportedProgress(): Promise<JobUpdate['progress']> {
+    return readReportedProgress(this.#checkJob(await this.#owner.client().getTask(this.id)))
   }
 
   /** Returns the steps that the job has stored, in the order in which they began. */

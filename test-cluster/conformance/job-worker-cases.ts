@@ -52,7 +52,7 @@ export const pairCases: Cases<WorkerCaseContext> = {
     assert.match(String(state), /^(CLAIMED|RUNNING)$/)
     assert.deepEqual([progress, lines], [{ done: 1, total: 2, message: 'half' }, firstLines])
     const read = await producer.ask('progress', 'report', { taskId })
-    assert.deepEqual(read, { done: 1, total: 2, message: 'half', members: 0 })
+    assert.deepEqual(read, { done: 1, total: 2, message: 'half' })
     assert.deepEqual(await producer.ask('cancel', 'report', { taskId }), { cancelled: true })
   },
 }

@@ -145,8 +145,7 @@ const operations = {
     return { cancelled: await named.handle(taskId).cancel() }
   },
   async progress(named: Named, { taskId }: JobCommand) {
-    const { done, total, message, totalCount } = (await named.handle(taskId).progress()) ?? {}
-    return { done, total, message, members: totalCount }
+    return { ...(await named.handle(taskId).reportedProgress()) }
   },
   async watch(named: Named, command: JobCommand) {
     const lines: JobUpdate['lines'][number][] = []

@@ -128,18 +128,25 @@ func (h *JobHandle[Out]) Cancel(ctx context.Context) (bool, error) {
 	return err == nil && task.State == TaskCancelled, err
 }
 
-// Progress returns what the running attempt has reported, in Done, Total and Message. It also counts
-// the jobs that this job has started or, if there are none, that it waits for. What the job lacks
-// is zero.
+// Progress counts the jobs that this job has started or, if there are none, that it waits for. All
+// counts are zero if it has neither. For the handler's own report, see
+// [JobHandle.ReportedProgress].
 func (h *JobHandle[Out]) Progress(ctx context.Context) (GroupProgress, error) {
 	task, err := h.fetchTask(ctx)
 	if err != nil {
 		return GroupProgress{}, err
 	}
-	progress := *cmp.Or(task.Started, task.Awaited, &GroupProgress{})
-	reported := (&TaskUpdate{Task: *task}).Progress()
-	progress.Done, progress.Total, progress.Message = reported.Done, reported.Total, reported.Message
-	return progress, nil
+	return *cmp.Or(task.Started, task.Awaited, &GroupProgress{}), nil
+}
+
+// ReportedProgress returns what the running attempt has reported with [Job.ReportProgress]. It is
+// zero if no attempt is running.
+func (h *JobHandle[Out]) ReportedProgress(ctx context.Context) (Progress, error) {
+	task, err := h.fetchTask(ctx)
+	if err != nil {
+		return Progress{}, err
+	}
+	return (&TaskUpdate{Task: *task}).Progress(), nil
 }
 
 // Children yields the members of this job's group and the jobs that it has started. Each task's

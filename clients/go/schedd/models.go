@@ -851,12 +851,6 @@ type GroupProgress struct {
 	// When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
 	// then.
 	DeadlineTime time.Time
-	// What the running attempt has reported, if this comes from [JobHandle.Progress].
-	Done float64 `api:"-"`
-	// It is 0 if the handler does not know how much work there is.
-	Total float64 `api:"-"`
-	// The text of the report.
-	Message string `api:"-"`
 }
 
 // StepSummary says how far a job with steps has come. GetTaskSteps has the details.

@@ -65,8 +65,8 @@ func newProducer[In, Out any](job *schedd.Definition[In, Out]) producer {
 		case "result":
 			return awaitResult(ctx, job.ByID(client, c.TaskID))
 		case "progress":
-			p, err := job.ByID(client, c.TaskID).Progress(ctx)
-			return message{"done": p.Done, "total": p.Total, "message": p.Message, "members": p.TotalCount}, err
+			p, err := job.ByID(client, c.TaskID).ReportedProgress(ctx)
+			return message{"done": p.Done, "total": p.Total, "message": p.Message}, err
 		case "watch":
 			return watch(ctx, job.ByID(client, c.TaskID), c.Lines)
 		}

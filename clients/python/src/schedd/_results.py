@@ -6,7 +6,7 @@ from datetime import timedelta
 from typing import NamedTuple, Optional
 
 from schedd._errors import SchedulerError
-from schedd.models import GroupProgress, InFlightAttempt, LogLine, Schedule, Task, TaskState
+from schedd.models import InFlightAttempt, LogLine, Schedule, Task, TaskState
 
 
 @dataclass(frozen=True)
@@ -70,24 +70,6 @@ class Progress(NamedTuple):
     done: float = 0
     total: float = 0
     message: str = ""
-
-
-@dataclass(frozen=True, eq=False)
-class JobProgress(GroupProgress):
-    """The counts of a job's group, and the `Progress` that its running attempt has reported."""
-
-    done: float = 0
-    total: float = 0
-    message: str = ""
-
-    def __eq__(self, other: object) -> bool:
-        """Without a report, it equals the plain `GroupProgress` that has the same counts."""
-        if not isinstance(other, GroupProgress):
-            return NotImplemented
-        return vars(self) == {**Progress()._asdict(), **vars(other)}
-
-    def __hash__(self) -> int:
-        return super().__hash__()
 
 
 @dataclass(frozen=True)

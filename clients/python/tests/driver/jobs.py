@@ -183,10 +183,9 @@ def run(command: Json) -> Json:
     if op == "cancel":
         return {"cancelled": handle.cancel()}
     if op == "progress":
-        now = handle.progress()
-        assert now is not None
-        counts = {"done": now.done, "total": now.total, "members": now.total_count}
-        return {**counts, "message": now.message}
+        reported = handle.reported_progress()
+        assert reported is not None and handle.progress() is None
+        return reported._asdict()
     seen: Json = {"lines": []}
     for update in handle.watch():
         seen["state"] = update.state

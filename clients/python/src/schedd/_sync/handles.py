@@ -18,7 +18,7 @@ from schedd._errors import SchedulerError, invalid_argument
 from schedd._jobs.calls import Receipt, Submission, WorkerTraceback, build_job_failure, job_name_of
 from schedd._jobs.codecs import TypeMismatch, build_codec
 from schedd._jobs.signature import Signature
-from schedd._results import JobProgress, Progress, TaskUpdate
+from schedd._results import Progress, TaskUpdate
 from schedd._values.json_text import parse_json, serialize_json
 from schedd.models import GroupProgress, SignalOutcome, Task, TaskState
 
@@ -130,17 +130,17 @@ class Handle(Generic[R_co]):
         self._read()
         return self._client.tasks.signal(self.id, name, text.decode())
 
-    def progress(self) -> Optional[JobProgress]:
-        """Returns what the running attempt has reported, and the counts of the job's group.
+    def progress(self) -> Optional[GroupProgress]:
+        """Counts the jobs that this job has started or, if there are none, that it waits for.
 
-        The group is the jobs that this job has started or, if there are none, that it waits for.
-        The result is None if there is neither a report nor a group.
+        For the handler's own report, see `reported_progress`.
         """
         task = self._read()
-        group, reported = task.started or task.awaited, TaskUpdate(task).progress
-        if group is None and reported is None:
-            return None
-        return JobProgress(**vars(group or GroupProgress()), **(reported or Progress())._asdict())
+        return task.started or task.awaited
+
+    def reported_progress(self) -> Optional[Progress]:
+        """Returns the progress of the running attempt, if it has reported any."""
+        return TaskUpdate(self._read()).progress
 
     def children(self, states: Sequence[TaskState] = ()) -> Iterator[Task]:
         """Yields the members of this job's group and the jobs that it has started.
