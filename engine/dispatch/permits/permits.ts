@@ -82,8 +82,8 @@ export class Permits {
   readonly #waits = new WaitCounts()
   /** The scopes in which a lease has begun or ended since the last reports. */
   readonly #leaseChanges = new Set<LimitScope>()
-  /** The keys of the tasks that are asking in place, by the ids of their requests. */
-  readonly #requests = new Map<number, string>()
+  /** The tasks that have asked in place and have no answer yet, by the ids of their requests. */
+  readonly #requests = new Map<number, { readonly key: string; isLate: boolean }>()
   #lineCount = 0
   #limits: LimitSummary | undefined
   #isReportPlanned = false
@@ -187,11 +187,17 @@ export class Permits {
       const link = this.#linkTo(home)
       const requests = some.map((one) => this.#addRequest(one))
       this.planReports()
-      void waitAtMost(clock, permitLimits.askMs, link.request(requests)).then(() => {
+      const answered = link.request(requests).then(() => {
         const refused = requests.filter(({ id }) => this.#requests.delete(id))
         if (refused.length > 0) void link.request(refused.map((one) => ({ ...one, count: 0 })))
-        onAnswer(some)
         this.planReports()
+      })
+      void waitAtMost(clock, permitLimits.askMs, answered).then(() => {
+        for (const { id } of requests) {
+          const unanswered = this.#requests.get(id)
+          if (unanswered !== undefined) unanswered.isLate = true
+        }
+        onAnswer(some)
       })
     }
   }
@@ -202,7 +208,7 @@ export class Permits {
     const { fairnessKey = '', weight = 1 } = buildDueExtra(task) ?? {}
     const queue = qualifyQueue(key, definition.queue)
     this.#lineCount += 1
-    this.#requests.set(this.#lineCount, key)
+    this.#requests.set(this.#lineCount, { key, isLate: false })
     return {
       id: this.#lineCount,
       target: queue,
@@ -321,17 +327,20 @@ export class Permits {
   }
 
   #takeGrant(link: Link, { id, scopes, count }: PermitGrant): void {
-    const askingKey = this.#requests.get(id)
-    if (askingKey !== undefined) {
-      this.#requests.delete(id)
+    const request = this.#requests.get(id)
+    this.#requests.delete(id)
+    if (request?.isLate === false) {
       const permit = this.held.add({ link, demand: undefined, scopes, untilMs: 0, key: undefined })
-      return this.held.assign(permit, askingKey)
+      return this.held.assign(permit, request.key)
     }
-    const demand = link.demands.get(id)
+    // A task that has given up waiting has joined its line, which now gets the permit. On a node
+    // with long passes, asking again would take seconds.
+    const line = request && this.#options.waiting.find(request.key)?.line
+    const demand = line === undefined ? link.demands.get(id) : this.#demands.get(line)
     const neededCount = Math.min(count, demand?.count ?? 0)
     link.refund(scopes, count - neededCount)
     if (demand === undefined) return
-    demand.noteGranted(count)
+    if (request === undefined) demand.noteGranted(count)
     const { offeredMs, validMs } = permitLimits
     // A permit waits longer if the nodes are slow, or if its lapse would dismiss many lines.
     const waitMs = offeredMs + 4 * link.roundTripMs + link.demands.size
