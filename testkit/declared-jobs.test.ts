@@ -118,7 +118,7 @@ test("JOB-1: a task has its creator's policy, then its job's, then its queue's",
     assert.deepEqual(shared.policy, ['money', 2, 600_000])
     assert.match(
       shared.warning,
-      /^AMBIGUOUS_JOB .* on retry_policy \(max_attempts\); .* policy of crm/,
+      /^AMBIGUOUS_JOB .* on retry_policy; .* policy of crm.* differ in max_attempts;/,
     )
     assert.equal((await enqueue({ retryPolicy: { maxAttempts: 3 } })).warning, '')
 

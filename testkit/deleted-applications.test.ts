@@ -142,8 +142,9 @@ test('a forgotten job of the same name is reported in full, and its deletion end
     jobs: [{ jobId: 'welcome', taskTemplate: own }],
   })
   const expected =
-    /on retry_policy \(max_attempts, waits\) and attempt_timeout;.* of shop.*application delete/
+    /on retry_policy and attempt_timeout;.* differ in max_attempts and waits;.*application delete/
   assert.match(changes[0]?.warnings[0] ?? '', expected)
+  assert.match(changes[0]?.warnings[0] ?? '', /the policy of shop/)
   const enqueue = () =>
     client.call('CreateTask', { task: forJob('welcome', { ...own, delay: seconds(60) }) })
   assert.match((await enqueue()).warnings[0]?.message ?? '', expected)

@@ -23,7 +23,7 @@ import { commitChanges } from '../request/resource-calls.ts'
 import { toRichStatus } from '../request/status.ts'
 import { tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
-import { deletionAdvice, describeDifferences } from '../tasks/input/ambiguous-jobs.ts'
+import { adviseOnDifferences, describeDifferences } from '../tasks/input/ambiguous-jobs.ts'
 import { applyJobPolicy } from '../tasks/input/job-policy.ts'
 import { inputRules } from '../tasks/input/task-defaults.ts'
 import { isJson, parseTaskDefinition } from '../tasks/input/task-input.ts'
@@ -231,7 +231,8 @@ function warnOfSharedName({ view }: ServiceContext, job: JobMessage): string[] {
       queue === job.queue
         ? `a task gets the policy of ${first}, so declare the job alike in each, or rename one`
         : 'a task of either has to name its queue'
-    return [`${fact}, and they disagree on ${differences}; ${effect}; ${deletionAdvice}`]
+    const advice = adviseOnDifferences([other, job])
+    return [`${fact}; ${effect}; they disagree on ${differences}; ${advice}`]
   })
 }
 

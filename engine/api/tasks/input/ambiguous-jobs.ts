@@ -61,17 +61,21 @@ export function mergeDeclarations(jobs: readonly JobMessage[]): JobMessage | und
 
 const listInWords = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items)
 
-export const deletionAdvice =
+const deletionAdvice =
   'if one of the applications is no longer used, "schedctl application delete NAME" removes it'
 
 /** Names everything in which the jobs differ, or returns undefined if they agree. */
 export function describeDifferences(jobs: readonly JobMessage[]): string | undefined {
-  const names = findDisputedFields(jobs).map((field) => {
-    const parts = field === 'retryPolicy' ? findDisputedRetryFields(jobs) : []
-    return parts.length === 0 ? snakeCase(field) : `retry_policy (${parts.join(', ')})`
-  })
+  const names = findDisputedFields(jobs).map(snakeCase)
   if (disputeFailureHandler(jobs)) names.push('the failure handler')
   return names.length === 0 ? undefined : listInWords(names)
+}
+
+/** Returns the end of a warning, which helps the reader to find the difference and remove it. */
+export function adviseOnDifferences(jobs: readonly JobMessage[]): string {
+  const parts = findDisputedRetryFields(jobs)
+  if (parts.length === 0) return deletionAdvice
+  return `their retry policies differ in ${listInWords(parts)}; ${deletionAdvice}`
 }
 
 function findDisputedRetryFields(jobs: readonly JobMessage[]): string[] {
@@ -115,7 +119,7 @@ export function describeDispute(jobs: readonly JobMessage[], task: WireTask): st
       'name the queue of the job that you mean'
     : `the task gets the policy of ${first.application} where it sets nothing itself, so ` +
       'declare the job alike in each, or rename one'
-  return `${cause}; ${effect}; ${deletionAdvice}`
+  return `${cause}; ${effect}; ${adviseOnDifferences(jobs)}`
 }
 
 function isSet(value: unknown): boolean {
