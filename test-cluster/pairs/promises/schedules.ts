@@ -89,7 +89,7 @@ export const schedulePromises: readonly ManualPromise[] = [
     name: 'catch-up',
     cites: [
       'docs/guides/schedules.md',
-      'occurrences that have piled up, missed or only late, wait',
+      'the occurrences that have piled up run one after the other',
     ],
     judge: onlyForSchedules(function* (h) {
       const { c, event } = h
