@@ -6,16 +6,19 @@ import { type Batch, farAheadMs, hourly, idleWorker, type Workload } from './wor
 const cluster = { nodes: 1, shards: 8 }
 const together = 'ids'
 
-/** Urgent webhooks are due just after another queue's campaign. A slow CPU stands in for size. */
+/**
+ * Urgent webhooks are due just after another queue's campaign. A slow CPU stands in for size. The
+ * campaign must still be too large for one pass, because a pass is bounded in tasks and not in time.
+ */
 const campaign: Workload = {
   ...cluster,
-  budgetTasks: 4_000,
-  cpuSlowdown: 200,
-  lengthMs: farAheadMs + 50_000,
+  budgetTasks: 8_000,
+  cpuSlowdown: 100,
+  lengthMs: farAheadMs + 80_000,
   queues: [
     {
       id: 'campaign',
-      batches: [{ name: 'offer', count: 2_000, createMs: 0, dueMs: farAheadMs + 40_000, together }],
+      batches: [{ name: 'offer', count: 4_000, createMs: 0, dueMs: farAheadMs + 40_000, together }],
     },
     {
       id: 'reminders',
