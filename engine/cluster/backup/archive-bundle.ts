@@ -8,7 +8,6 @@
 //   table = [[file name, bytes], ...]
 
 import { hash } from 'node:crypto'
-import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { compareText } from '#base/order'
 import { decodeSegment, isSegmentName, type SegmentPath } from './archive-segment.ts'
@@ -51,7 +50,7 @@ export async function bundleFolder(store: BackupStore, folder: string, writer: s
     const name = buildBundleName(segments)
     const bytes = encodeBundle(segments)
     await store.write(folder, name, [bytes], writer)
-    if (!bytes.equals(await buffer(store.read(folder, name)))) {
+    if (!bytes.equals(await readWhole(store, { folder, name }))) {
       throw createDamageError(formatBackupPath(store, folder, name), 'it is not what was written')
     }
     await requestAll(segments, (one) => store.remove(folder, one.name))
@@ -73,8 +72,13 @@ function* splitBySize(files: readonly StoredFile[]): Generator<StoredFile[]> {
   yield neighbours
 }
 
+/** Node's `buffer` consumer takes twice as long, because it copies the file through a Blob. */
+async function readWhole(store: BackupStore, { folder, name }: SegmentPath): Promise<Buffer> {
+  return Buffer.concat(await Array.fromAsync(store.read(folder, name)))
+}
+
 async function readIntact(store: BackupStore, { folder, name }: SegmentPath) {
-  const bytes = await buffer(store.read(folder, name))
+  const bytes = await readWhole(store, { folder, name })
   decodeSegment(bytes, formatBackupPath(store, folder, name))
   return { name, bytes }
 }
@@ -105,7 +109,7 @@ export async function readArchiveFile(
   store: BackupStore,
   { folder, name }: SegmentPath,
 ): Promise<BundledSegment[]> {
-  const file = await buffer(store.read(folder, name))
+  const file = await readWhole(store, { folder, name })
   if (!isBundleName(name)) return [{ name, bytes: file }]
   const path = formatBackupPath(store, folder, name)
   const end = file.length < tableAt ? Infinity : tableAt + file.readUInt32BE(magic.length)
