@@ -65,6 +65,8 @@ export class GrantPlanner {
   #hasLargeBacklog = false
   /** True if the last pass reported an awaited result, which may have made another task due. */
   #followsAwaitedResult = false
+  /** True if an earlier pass has taken tasks for the calls of other nodes that are waiting now. */
+  #hasTakenForCalls = false
   /** The executor's slots that this shard holds for its next entry, and for `#asking`. */
   #slotCount = 0
   readonly #options: DispatchOptions
@@ -157,6 +159,7 @@ export class GrantPlanner {
     const { limits, session } = this.#options
     this.#asking.clear()
     this.#stolen.clear()
+    this.#hasTakenForCalls = false
     limits.follow()
     this.#handshakes?.follow()
     for (const queues of this.#resources) queues.follow(session)
@@ -280,8 +283,11 @@ export class GrantPlanner {
       hosts.markRemote(taken)
       return taken
     }
-    if (this.#stolen.size === 0) this.#stolen.add(stealing.takeWanted(take), asOfMs, true)
-    if (this.#stolen.isAwaitingAnswer) return reports
+    // The calls are answered even if all their tasks were refused. Trying further ones could take
+    // seconds in a blocked backlog, while the callers' slots stay reserved and offered leases wait.
+    if (!this.#hasTakenForCalls) this.#stolen.add(stealing.takeWanted(take), asOfMs, true)
+    this.#hasTakenForCalls = this.#stolen.isAwaitingAnswer
+    if (this.#hasTakenForCalls) return reports
     const tasks = this.#stolen.takePermitted(asOfMs, stealing.wantedCount)
     for (const task of tasks) limits.spendPermit(task, asOfMs)
     const grants = stealing.plan(asOfMs, tasks, (task) => {

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { Coordinator } from '#engine/dispatch/coordinator/coordinator'
+import { WorkStealingSource } from '#engine/dispatch/executors/work-stealing'
 import { permitLimits } from '#engine/dispatch/limits/permit-calls'
 import { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -57,6 +58,27 @@ test('a limit that binds holds for the tasks that other nodes steal', () => {
     for (const ofKey of Map.groupBy(requests, ({ url }) => url).values())
       assert.equal(countMostOpen(ofKey), 2)
     assert.equal(new Set(requests.map(({ node }) => node)).size, 3)
+  })
+})
+
+test('a request to steal is answered after one round of refusals', (t) => {
+  const answer = (url: string) => ({ delayMs: url.includes('app') ? 20_000 : 10 })
+  return playScene({ shards: 1, webhook: { concurrency: 8 }, answer }, async (scene) => {
+    const defaultKeyLimit = { maxDispatchesPerSecond: 0.001 }
+    await scene.call('CreateQueue', { queue: { queueId: 'q', defaultKeyLimit } })
+    await scene.createTasks('first', 100, ofCustomer)
+    await scene.awaitArrivals('first', 100)
+    await scene.pass(2)
+    await scene.createTasks('slow', 8)
+    await scene.awaitArrivals('slow', 8)
+    delayAnswers(t, scene, 0.1)
+    const { mock } = t.mock.method(WorkStealingSource.prototype, 'enqueueRequest')
+    await scene.createTasks('blocked', 100, ofCustomer)
+    await scene.waitUntil(() => mock.callCount() > 0)
+    // The other node's slots stay reserved for as long as its request is open.
+    const fromMs = scene.nowMs
+    await mock.calls[0]?.result
+    assert.ok(scene.nowMs - fromMs < 300, `it stayed open for ${scene.nowMs - fromMs} ms`)
   })
 })
 
@@ -142,6 +164,37 @@ test('a task does not pass an earlier one of its key that has a permit and waits
       assert.match(first?.taskId ?? '', /early/)
   })
 })
+
+test('a task that is asking does not pass an earlier one of its key whose permit came late', (t) => {
+  const answer = (url: string) => ({ delayMs: url.includes('slow') ? 20_000 : 10 })
+  const options = { ...oneNode, shards: 1, webhook: { concurrency: 3 }, answer }
+  return playScene(options, async (scene) => {
+    await createQueue(scene, 5)
+    // A host that has not answered yet would admit only one task.
+    await scene.createTasks('known', 1, webhookTo('host-0'))
+    await scene.pass(0.1)
+    delayAnswers(t, scene, 0.3)
+    await scene.createTasks('ahead', 1, ofCustomer(1))
+    // The first task waits for that answer and then for its own, and so loses its slot.
+    await scene.createTasks('t', 2, (at) => ({ ...ofCustomer(0), delay: duration(20 + 430 * at) }))
+    await scene.createTasks('slow', 2, (at) => ({
+      ...webhookTo(`slow-${at}`),
+      delay: duration(480),
+    }))
+    const [first] = await scene.awaitArrivals('t', 2)
+    assert.equal(first?.taskId, 't-0')
+  })
+})
+
+test('tasks whose permits come late do not ask again', (t) =>
+  playScene({ ...oneNode, shards: 1 }, async (scene) => {
+    await createQueue(scene, 10)
+    delayAnswers(t, scene, 1)
+    await scene.createTasks('t', 10, ofCustomer(0))
+    const requests = await scene.awaitArrivals('t', 10)
+    const delaysMs = requests.map(({ fromMs, scheduledMs }) => fromMs - scheduledMs)
+    assert.ok(Math.max(...delaysMs) < 1_500, `they were ${delaysMs.join(', ')} ms late`)
+  }))
 
 test('a task starts on a busy node while the limits of other keys keep changing', () =>
   playScene(oneNode, async (scene) => {

@@ -155,8 +155,7 @@ export class AskingTasks {
         // The task has left before its permit came, which would now block its key until it expires.
         if (!this.#tasks.has(task.key)) limits.permits.held.release(task.key)
       } else if (!this.#isUnchanged(held)) this.#putBack([held])
-      // An older task of its line may have been refused after this one had asked.
-      else if (this.#lacksPermit(held) || limits.waiting.hasOlderTask(task)) {
+      else if (this.#lacksPermit(held) || this.#hasFallenBehind(held)) {
         this.#tasks.delete(task.key)
         onLeave(task.key)
         refused.push(task)
@@ -168,6 +167,15 @@ export class AskingTasks {
       }
     }
     onAnswer({ refused, permitted, asOfMs })
+  }
+
+  /**
+   * An older task of the key may have been refused after this one had asked. It is then in its
+   * line, or has left that with a permit and waits for a slot.
+   */
+  #hasFallenBehind({ task, scopes }: AskingTask): boolean {
+    const { waiting, permits } = this.#options.limits
+    return waiting.hasOlderTask(task) || permits?.held.hasReturnedTask(scopes?.[0] ?? '') === true
   }
 
   #lacksPermit({ task, scopes, limitsVersion, asOfMs }: AskingTask): boolean {

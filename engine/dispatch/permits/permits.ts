@@ -71,6 +71,14 @@ interface PermitRequest {
   readonly scopes: readonly LimitScope[] | undefined
 }
 
+interface OpenRequest {
+  readonly key: string
+  /** True once the task has stopped waiting for the answer. */
+  isLate: boolean
+  /** The line that it has joined then, if any. */
+  line: TaskLine | undefined
+}
+
 type Link = CoordinatorLink<LineDemand>
 
 /** An instance serves one leadership of the shard. */
@@ -83,7 +91,7 @@ export class Permits {
   /** The scopes in which a lease has begun or ended since the last reports. */
   readonly #leaseChanges = new Set<LimitScope>()
   /** The tasks that have asked in place and have no answer yet, by the ids of their requests. */
-  readonly #requests = new Map<number, { readonly key: string; isLate: boolean }>()
+  readonly #requests = new Map<number, OpenRequest>()
   #lineCount = 0
   #limits: LimitSummary | undefined
   #isReportPlanned = false
@@ -182,7 +190,7 @@ export class Permits {
     asking: readonly T[],
     onAnswer: (answered: readonly T[]) => void,
   ): void {
-    const { clock, homeOf } = this.#options
+    const { clock, homeOf, waiting } = this.#options
     for (const [home, some] of Map.groupBy(asking, ({ task }) => homeOf(namespaceOf(task.key)))) {
       const link = this.#linkTo(home)
       const requests = some.map((one) => this.#addRequest(one))
@@ -193,11 +201,13 @@ export class Permits {
         this.planReports()
       })
       void waitAtMost(clock, permitLimits.askMs, answered).then(() => {
+        onAnswer(some)
         for (const { id } of requests) {
           const unanswered = this.#requests.get(id)
-          if (unanswered !== undefined) unanswered.isLate = true
+          if (unanswered === undefined) continue
+          unanswered.isLate = true
+          unanswered.line = waiting.find(unanswered.key)?.line
         }
-        onAnswer(some)
       })
     }
   }
@@ -208,7 +218,7 @@ export class Permits {
     const { fairnessKey = '', weight = 1 } = buildDueExtra(task) ?? {}
     const queue = qualifyQueue(key, definition.queue)
     this.#lineCount += 1
-    this.#requests.set(this.#lineCount, { key, isLate: false })
+    this.#requests.set(this.#lineCount, { key, isLate: false, line: undefined })
     return {
       id: this.#lineCount,
       target: queue,
@@ -334,8 +344,9 @@ export class Permits {
       return this.held.assign(permit, request.key)
     }
     // A task that has given up waiting has joined its line, which now gets the permit. On a node
-    // with long passes, asking again would take seconds.
-    const line = request && this.#options.waiting.find(request.key)?.line
+    // with long passes, asking again would take seconds. The task itself may have left the line
+    // already, with the permit for which another had asked.
+    const line = request?.line
     const demand = line === undefined ? link.demands.get(id) : this.#demands.get(line)
     const neededCount = Math.min(count, demand?.count ?? 0)
     link.refund(scopes, count - neededCount)
