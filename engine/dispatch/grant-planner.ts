@@ -1,52 +1,29 @@
-// Sorts a leader's ready tasks in each pass of leader-scheduler.ts. Those that may start are
-// granted to this node's executor or handed to a node that steals work. The others are parked on
-// wait lists until there is room for them. `asOfMs` is the time that a majority of clocks has
-// reached, and `startedMs` is the monotonic time at which the pass began.
+// Plans the leases of a leader's ready tasks in each pass of leader-scheduler.ts. The tasks that
+// may start (ready-sorter.ts) are granted to this node's executor or handed to a node that steals
+// work, once they have their permits. `asOfMs` is the time that a majority of clocks has reached,
+// and `startedMs` is the monotonic time at which the pass began.
 //   LEADER-2. An executor sees a task only after its grant is committed and applied here.
 
 import { assert } from '#base/assert'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { isWaitList } from '#engine/dispatch/lanes/wait-list'
-import { contentBytes, isTooLateToStart, namespaceOf, type TaskRecord } from '#machine'
+import { isTooLateToStart, namespaceOf, type TaskRecord } from '#machine'
 import { InheritedBacklog } from './inherited-backlog.ts'
 import { LaneFiller } from './lane-filler.ts'
+import { isMostlyBlocked, ReadySorter } from './ready-sorter.ts'
 import type { Contender } from './slots/lane-turns.ts'
 import type { DispatchOptions } from './dispatch-options.ts'
-import { ArchiveWait } from './wait-lists/archive-wait.ts'
 import { takeBlockedFollowers } from './hosts/blocked-followers.ts'
 import { HandshakeWaits } from './hosts/handshake-waits.ts'
 import type { ResourceQueues } from './hosts/resource-queues.ts'
 import { isAwaited } from './pass/awaited-tasks.ts'
-import { pauseCondition, StartConditions } from './pass/start-conditions.ts'
 import { SlotLanes } from './slots/slot-lanes.ts'
-import { WaitTimeouts } from './wait-lists/wait-timeouts.ts'
 import { AskingTasks } from './permits/asking-tasks.ts'
 import { nameWaitList } from './permits/shard-limits.ts'
-import type { Overflow } from './memory/overflow.ts'
 import { mergePlans, createPlan, type WorkPlan } from './pass/work-plan.ts'
 
 /** The maximum number of leases that one log entry grants. */
 const grantsPerEntryMax = 256
-/**
- * The maximum number of tasks that one pass moves into or out of a wait list. It limits how long
- * the pass blocks the event loop.
- */
-const parkedPerPassMax = 5_000
-/**
- * Once `largeBacklogFrom` tasks are ready on a node, its leaders together move only this many in a
- * pass. A task of another queue needs several passes to start, so they must be short. Jobs are
- * moved up to three times in a pass.
- */
-const parkedInBacklogMax = { jobs: 256, others: 4_096 } as const
-const largeBacklogFrom = 16_384
-/** A pass also stops taking ready tasks once their payloads add up to this. */
-const bytesPerPassMax = 16 << 20
-/**
- * The size of a pass's first batch of ready tasks. It is small because each task costs a read,
- * which is wasted if no task may start.
- */
-const firstBatchSize = 16
 /** The approximate size of one grant in an entry. */
 const grantBytes = 48
 
@@ -62,7 +39,6 @@ interface Leader {
 export class GrantPlanner {
   /** True if this pass found ready tasks, but other shards had taken all executor slots. */
   isWaitingItsTurn = false
-  #hasLargeBacklog = false
   /** True if the last pass reported an awaited result, which may have made another task due. */
   #followsAwaitedResult = false
   /** True if an earlier pass has taken tasks for the calls of other nodes that are waiting now. */
@@ -77,11 +53,8 @@ export class GrantPlanner {
   readonly #remoteLanes: SlotLanes
   readonly #backlog: InheritedBacklog
   readonly #lanes: LaneFiller
-  readonly #conditions: StartConditions
-  readonly #archiveWait: ArchiveWait
-  readonly #overflow: Overflow
   readonly #handshakes: HandshakeWaits | undefined
-  readonly #waitTimeouts: WaitTimeouts
+  readonly #sorter: ReadySorter
   /** These tasks wait for their permits, each with a slot of this node. */
   readonly #asking: AskingTasks
   /** These were taken for other nodes, whose calls wait until all of them have an answer. */
@@ -92,7 +65,7 @@ export class GrantPlanner {
   constructor(options: DispatchOptions, leader: Leader) {
     this.#options = options
     this.#leader = leader
-    const { clock, wakeAt, pauses, limits, hosts, keys, archive } = options
+    const { clock, wakeAt, hosts, keys } = options
     const { isActive, canGrant } = leader
     const due = (): DueTasks => options.replica.due
     this.#contender = { due, agingMsOf: this.#agingMsOf, canGrant }
@@ -103,21 +76,15 @@ export class GrantPlanner {
     const { background } = options.replica
     this.#lanes = new LaneFiller({ background, due, clock, wakeAt, isActive })
     this.#resources = [hosts, keys]
-    this.#waitTimeouts = new WaitTimeouts({ due, clock, wakeAt }, hosts)
-    const appliedIndex = (): number => due().machine.appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
-    this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
-    this.#overflow = limits.overflow
     this.#handshakes =
       options.handshakes && new HandshakeWaits(options.handshakes, this.#contender, wakeIn)
-    this.#conditions = new StartConditions([
-      pauseCondition(pauses),
-      this.#archiveWait,
-      this.#overflow,
-      ...this.#resources.map((queues) => queues.condition(due)),
-      ...(this.#handshakes ? [this.#handshakes] : []),
-      limits.inPlaceCondition,
-    ])
+    this.#sorter = new ReadySorter(options, {
+      advancer: leader.advancer,
+      backlog: this.#backlog,
+      handshakes: this.#handshakes,
+      localLanes: this.#localLanes,
+    })
     this.#asking = this.#createAskingTasks(this.#localLanes)
     this.#stolen = this.#createAskingTasks(this.#remoteLanes)
   }
@@ -127,17 +94,18 @@ export class GrantPlanner {
     return new AskingTasks({
       due: this.#contender.due,
       limits,
-      isPaused: (task) => this.#findPause(task) !== undefined,
+      isPaused: (task) => this.#sorter.findPause(task) !== undefined,
       onLeave: (key) => {
         if (laneSet === this.#localLanes) this.#releaseSlots(1)
         this.#handshakes?.cancelGrant(key)
-        for (const queues of this.#resources) queues.cancelGrant(key)
+        for (const queues of this.#resources) queues.admissions.cancelGrant(key)
       },
       onAnswer: (answered) => {
         const { refused, permitted, asOfMs } = answered
         const shard = { due: this.#contender.due(), hosts, limits }
         const followers = takeBlockedFollowers(shard, answered, grantsPerEntryMax)
-        for (const task of [...refused, ...followers]) this.#park(task, nameWaitList(task), asOfMs)
+        for (const task of [...refused, ...followers])
+          this.#sorter.park(task, nameWaitList(task), asOfMs)
         if (isMostlyBlocked(refused.length, permitted.length)) laneSet.noteRefused(refused)
         requestPass()
       },
@@ -149,7 +117,7 @@ export class GrantPlanner {
     this.#backlog.lead()
     for (const queues of this.#resources) queues.lead(this.#contender)
     const { limits, replica, session, hosts } = this.#options
-    session.onSuccess = (key, token) => hosts.noteSuccess(key, token)
+    session.onSuccess = (key, token) => hosts.admissions.noteSuccess(key, token)
     replica.due.lanes.storage.weightOf = (queue, key) => limits.view.weightOf(queue, key)
   }
 
@@ -201,7 +169,8 @@ export class GrantPlanner {
     this.#sweepAsking()
     this.#options.limits.permits?.held.settle()
     this.#handshakes?.settleGrants(isAsking)
-    for (const queues of this.#resources) queues.settleGrants(this.#options.replica.due, isAsking)
+    for (const queues of this.#resources)
+      queues.admissions.settleGrants(this.#options.replica.due, isAsking)
   }
 
   #sweepAsking(): void {
@@ -213,7 +182,7 @@ export class GrantPlanner {
   offerToWorkers(asOfMs: number): void {
     if (this.#backlog.readsMax !== undefined) return
     this.#lanes.fill(asOfMs)
-    this.#routeWorkerTasks(asOfMs)
+    this.#sorter.routeWorkerTasks(asOfMs)
   }
 
   /** Plans the grants for this node's executor, and expires tasks that are too late to start. */
@@ -223,14 +192,9 @@ export class GrantPlanner {
     if (asOfMs > due.machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.#lanes.fill(due.machine.clockMs)
-      const mayRelease =
-        this.#resources.some((one) => one.hasWaitLists) ||
-        this.#archiveWait.isInUse ||
-        (this.#handshakes?.waitingCount ?? 0) > 0
-      if (due.readyCount + this.#asking.size === 0 && !mayRelease) return undefined
+      if (due.readyCount + this.#asking.size === 0 && !this.#sorter.mayRelease) return undefined
     }
-    this.#archiveWait.expire(asOfMs)
-    this.#releaseParked()
+    this.#sorter.releaseParked(asOfMs)
     this.#lanes.fill(asOfMs)
     const room = grantsPerEntryMax - this.#asking.size
     const tasks = this.#asking.takePermitted(asOfMs)
@@ -254,7 +218,7 @@ export class GrantPlanner {
    */
   #takeForSlots(limit: number, asOfMs: number, startedMs: number): TaskRecord[] {
     const { replica } = this.#options
-    this.#routeWorkerTasks(asOfMs)
+    this.#sorter.routeWorkerTasks(asOfMs)
     // If priorities compete, the first slots may belong to other shards, so look at all of them.
     const isContested = replica.due.readyCount > 0 && this.#localLanes.begin(startedMs)
     const wanted = isContested ? Infinity : replica.due.readyCount
@@ -262,9 +226,9 @@ export class GrantPlanner {
     this.#slotCount += slots
     this.isWaitingItsTurn = slots === 0
     if (slots === 0) return []
-    const taken = this.#takeStartable(this.#localLanes, slots, asOfMs)
+    const taken = this.#sorter.takeStartable(this.#localLanes, slots, asOfMs)
     // A stored timer may not say that its task is a job. Such a job was only recognised above.
-    this.#routeWorkerTasks(asOfMs)
+    this.#sorter.routeWorkerTasks(asOfMs)
     this.#releaseSlots(slots - taken.length)
     const startable = this.#asking.add(taken, asOfMs)
     if (startable.length < taken.length) this.#leader.onGrant(startedMs)
@@ -278,9 +242,9 @@ export class GrantPlanner {
     const take = (count: number): TaskRecord[] => {
       this.#handshakes?.beginRemote(count)
       this.#remoteLanes.begin(startedMs)
-      const taken = this.#takeStartable(this.#remoteLanes, count, asOfMs)
+      const taken = this.#sorter.takeStartable(this.#remoteLanes, count, asOfMs)
       this.#handshakes?.endRemote()
-      hosts.markRemote(taken)
+      hosts.admissions.markRemote(taken)
       return taken
     }
     // The calls are answered even if all their tasks were refused. Trying further ones could take
@@ -291,15 +255,15 @@ export class GrantPlanner {
     const tasks = this.#stolen.takePermitted(asOfMs, stealing.wantedCount)
     for (const task of tasks) limits.spendPermit(task, asOfMs)
     const grants = stealing.plan(asOfMs, tasks, (task) => {
-      for (const queues of this.#resources) queues.carryOver(task)
-      hosts.markRemote([task])
-      return this.#findPause(task) === undefined
+      for (const queues of this.#resources) queues.admissions.carryOver(task)
+      hosts.admissions.markRemote([task])
+      return this.#sorter.findPause(task) === undefined
     })
     return mergePlans([reports, grants])
   }
 
   planWaitTimeouts(asOfMs: number): WorkPlan | undefined {
-    return this.#waitTimeouts.plan(asOfMs)
+    return this.#sorter.planWaitTimeouts(asOfMs)
   }
 
   audit(isFull: boolean): void {
@@ -317,7 +281,7 @@ export class GrantPlanner {
     this.follow()
     this.#releaseSlots(this.#slotCount)
     limits.reset()
-    for (const queues of this.#resources) queues.returnLostAdmissions()
+    for (const queues of this.#resources) queues.admissions.returnLostAdmissions()
     replica.due.rebuild()
     this.lead()
     wakeAt(clock.wallMs() + 1)
@@ -364,123 +328,6 @@ export class GrantPlanner {
     return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
   }
 
-  #findPause({ key, definition: { queue, extra } }: TaskRecord): string | undefined {
-    return this.#options.pauses.pausedScopeOf(key, queue, extra?.concurrencyKey)
-  }
-
-  #park(task: TaskRecord, waitList: string, asOfMs: number): void {
-    const { limits, hosts, replica } = this.#options
-    // A task whose permit has lapsed comes from the head of its line, and returns there.
-    const joinsLine =
-      isWaitList(waitList, 'limit') && replica.due.lanes.releasedFrom(task.key) !== waitList
-    const overflow = joinsLine ? this.#overflow.divert(task) : undefined
-    const needsHandshake = isWaitList(waitList, 'handshake')
-    const lacksConnection = (): boolean =>
-      needsHandshake || hosts.describeOpenBreaker(waitList) === ''
-    limits.park(task, overflow ?? waitList, lacksConnection)
-    this.#leader.advancer.noteParked(task)
-    this.#waitTimeouts.note(task, waitList, asOfMs)
-  }
-
-  /**
-   * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
-   */
-  #takeStartable(laneSet: SlotLanes, slots: number, asOfMs: number): TaskRecord[] {
-    const { due } = this.#options.replica
-    const taken: TaskRecord[] = []
-    const parked: TaskRecord[] = []
-    const admit = (task: TaskRecord): boolean => {
-      this.#backlog.noteRead(task)
-      const waitList = this.#conditions.admit(task, asOfMs)
-      if (waitList === undefined) taken.push(task)
-      else {
-        parked.push(task)
-        this.#park(task, waitList, asOfMs)
-      }
-      return waitList === undefined
-    }
-    const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
-    laneSet.takeAfterRefusals(slots, asOfMs, admit)
-    let batchSize = firstBatchSize
-    let isExhausted = false
-    let bytes = 0
-    const hasTime = (): boolean => this.#fitsPass('others', parked.length, bytes) && !isOverBudget()
-    while (taken.length < slots && hasTime()) {
-      const count = Math.min(batchSize, slots - taken.length)
-      const some = laneSet.take(count, slots - taken.length, asOfMs)
-      isExhausted = some.length === 0
-      if (isExhausted) break
-      batchSize *= 2
-      const behind: string[] = []
-      for (const task of some) {
-        bytes += contentBytes(task)
-        // A task released from a wait list has capacity reserved, and must not queue again.
-        if (isOverBudget() && !due.lanes.wasReleased(task.key)) behind.push(task.key)
-        else admit(task)
-      }
-      for (const key of behind.toReversed()) due.putBackReady(key, asOfMs)
-    }
-    // A pass also ends early at a record on disk.
-    if (isMostlyBlocked(parked.length, taken.length) || !hasTime()) laneSet.noteSorting(parked)
-    laneSet.takeBelowSorting(slots - taken.length, asOfMs, admit)
-    // More tasks may be ready than one pass examines, or other shards may not use their slots.
-    const hasMore = laneSet.end() || !isExhausted
-    if (hasMore && taken.length < slots)
-      this.#options.wakeAt(this.#options.clock.wallMs() + this.#options.hosts.restMs)
-    return taken
-  }
-
-  /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
-  #routeWorkerTasks(asOfMs: number): void {
-    const { due } = this.#options.replica
-    const { work, clock } = this.#options
-    for (let count = 0, bytes = 0; this.#fitsPass('jobs', count, bytes); count += 1) {
-      const [task] = due.takeWork(1, asOfMs)
-      if (task === undefined) return
-      bytes += contentBytes(task)
-      this.#backlog.noteRead(task)
-      const waitList =
-        this.#findPause(task) ??
-        this.#archiveWait.waitListFor(task, asOfMs) ??
-        this.#overflow.divert(task)
-      this.#leader.advancer.noteParked(task)
-      if (waitList === undefined) work.park(task)
-      else this.#park(task, waitList, asOfMs)
-    }
-    this.#options.wakeAt(clock.wallMs() + 1)
-  }
-
   readonly #agingMsOf = ({ key, definition }: TaskRecord): number =>
     this.#options.agingMsOf(namespaceOf(key), definition.queue)
-
-  #releaseParked(): void {
-    const { due } = this.#options.replica
-    const { pauses, clock } = this.#options
-    if (this.#conditions.release(due, parkedPerPassMax)) this.#options.wakeAt(clock.wallMs() + 1)
-    if (pauses.nextEndMs !== Number.POSITIVE_INFINITY && due.lanes.waitLists('pause').length > 0) {
-      this.#options.wakeAt(pauses.nextEndMs)
-    }
-    this.#handshakes?.release(parkedPerPassMax)
-    const tryInMs = Math.min(...this.#resources.map((one) => one.release(due, parkedPerPassMax)))
-    if (tryInMs !== Number.POSITIVE_INFINITY)
-      this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
-  }
-
-  #fitsPass(kind: 'jobs' | 'others', parkedCount: number, bytes: number): boolean {
-    const { due } = this.#options.replica
-    const { shardCount } = this.#localLanes
-    const dueCount = due.readyCount + due.uncollectedCount()
-    if (dueCount > Math.min(parkedPerPassMax, largeBacklogFrom / shardCount))
-      this.#hasLargeBacklog = true
-    else if (dueCount <= parkedInBacklogMax.jobs / shardCount) this.#hasLargeBacklog = false
-    const countMax = this.#hasLargeBacklog
-      ? parkedInBacklogMax[kind] / shardCount
-      : parkedPerPassMax
-    return parkedCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerPassMax
-  }
-}
-
-/** Returns whether a pass has met so many blocked tasks that it is probably sorting a backlog. */
-function isMostlyBlocked(blockedCount: number, startedCount: number): boolean {
-  return blockedCount >= firstBatchSize * Math.max(1, startedCount)
 }

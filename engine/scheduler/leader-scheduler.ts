@@ -287,7 +287,7 @@ export class LeaderScheduler {
     if (!this.active) {
       // No task may be read while a snapshot is being installed.
       const isInstalling = handle.appliedMeta() === undefined
-      return hosts.sweepAsFollower(isInstalling ? undefined : replica.due, session)
+      return hosts.admissions.sweepAsFollower(isInstalling ? undefined : replica.due, session)
     }
     if (session.hasIdleLease(replica.machine)) this.reconcile = true
     this.runPass()

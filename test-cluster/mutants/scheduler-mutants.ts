@@ -88,7 +88,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'taken-over-fills-the-host',
     rule: 'LIMIT-12',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/hosts/held-admissions.ts',
     find: ' || due.machine.isTakenOver(task)',
     replace: '',
     effect: 'a receiver that reports hours later gets a few dozen tasks, and then no more',
@@ -96,7 +96,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'success-holds-its-host',
     rule: 'LIMIT-31',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/hosts/held-admissions.ts',
     find: 'leased?.token === token',
     replace: 'leased?.token === -1',
     effect: 'with slow commits, tasks wait for a host whose connections are idle',

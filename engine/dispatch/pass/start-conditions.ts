@@ -1,7 +1,7 @@
 // Start conditions are the checks that a due task must pass before the leader grants its lease. A
 // task that fails one is parked on a wait list until that condition releases it. To add a
 // reason to wait, add a type to dispatch/lanes/wait-list.ts, and a condition to the list in
-// grant-planner.ts.
+// ready-sorter.ts.
 //   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
 
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'

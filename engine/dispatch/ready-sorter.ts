@@ -1,0 +1,215 @@
+// Sorts a leader's ready tasks for grant-planner.ts. It returns those that may start, parks the
+// others on wait lists, and releases them when there is room. Each of these moves costs a read, so
+// it also bounds how many of them one pass makes.
+
+import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import { isWaitList } from '#engine/dispatch/lanes/wait-list'
+import { contentBytes, type TaskRecord } from '#machine'
+import type { DispatchOptions } from './dispatch-options.ts'
+import type { HandshakeWaits } from './hosts/handshake-waits.ts'
+import type { ResourceQueues } from './hosts/resource-queues.ts'
+import type { InheritedBacklog } from './inherited-backlog.ts'
+import type { Overflow } from './memory/overflow.ts'
+import { pauseCondition, StartConditions } from './pass/start-conditions.ts'
+import type { WorkPlan } from './pass/work-plan.ts'
+import type { SlotLanes } from './slots/slot-lanes.ts'
+import { ArchiveWait } from './wait-lists/archive-wait.ts'
+import { WaitTimeouts } from './wait-lists/wait-timeouts.ts'
+
+/**
+ * The maximum number of tasks that one pass moves into or out of a wait list. It limits how long
+ * the pass blocks the event loop.
+ */
+const parkedPerPassMax = 5_000
+/**
+ * Once `largeBacklogFrom` tasks are ready on a node, its leaders together move only this many in a
+ * pass. A task of another queue needs several passes to start, so they must be short. Jobs are
+ * moved up to three times in a pass.
+ */
+const parkedInBacklogMax = { jobs: 256, others: 4_096 } as const
+const largeBacklogFrom = 16_384
+/** A pass also stops taking ready tasks once their payloads add up to this. */
+const bytesPerPassMax = 16 << 20
+/**
+ * The size of a pass's first batch of ready tasks. It is small because each task costs a read,
+ * which is wasted if no task may start.
+ */
+const firstBatchSize = 16
+
+/** The parts that the sorter shares with its planner. */
+interface PlannerParts {
+  readonly advancer: { noteParked(task: TaskRecord): void }
+  readonly backlog: InheritedBacklog
+  readonly handshakes: HandshakeWaits | undefined
+  readonly localLanes: SlotLanes
+}
+
+export class ReadySorter {
+  #hasLargeBacklog = false
+  readonly #options: DispatchOptions
+  readonly #advancer: PlannerParts['advancer']
+  readonly #backlog: InheritedBacklog
+  readonly #handshakes: HandshakeWaits | undefined
+  readonly #localLanes: SlotLanes
+  readonly #resources: readonly ResourceQueues[]
+  readonly #conditions: StartConditions
+  readonly #archiveWait: ArchiveWait
+  readonly #overflow: Overflow
+  readonly #waitTimeouts: WaitTimeouts
+
+  constructor(options: DispatchOptions, parts: PlannerParts) {
+    const { clock, wakeAt, pauses, limits, hosts, keys, archive } = options
+    const due = (): DueTasks => options.replica.due
+    this.#options = options
+    this.#advancer = parts.advancer
+    this.#backlog = parts.backlog
+    this.#handshakes = parts.handshakes
+    this.#localLanes = parts.localLanes
+    this.#resources = [hosts, keys]
+    this.#waitTimeouts = new WaitTimeouts({ due, clock, wakeAt }, hosts)
+    const appliedIndex = (): number => due().machine.appliedIndex
+    const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
+    this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
+    this.#overflow = limits.overflow
+    this.#conditions = new StartConditions([
+      pauseCondition(pauses),
+      this.#archiveWait,
+      this.#overflow,
+      ...this.#resources.map((queues) => queues.condition(due)),
+      ...(this.#handshakes ? [this.#handshakes] : []),
+      limits.inPlaceCondition,
+    ])
+  }
+
+  /** Whether tasks are on wait lists that can open although the clock does not advance. */
+  get mayRelease(): boolean {
+    return (
+      this.#resources.some((one) => one.hasWaitLists) ||
+      this.#archiveWait.isInUse ||
+      (this.#handshakes?.waitingCount ?? 0) > 0
+    )
+  }
+
+  findPause({ key, definition: { queue, extra } }: TaskRecord): string | undefined {
+    return this.#options.pauses.pausedScopeOf(key, queue, extra?.concurrencyKey)
+  }
+
+  park(task: TaskRecord, waitList: string, asOfMs: number): void {
+    const { limits, hosts, replica } = this.#options
+    // A task whose permit has lapsed comes from the head of its line, and returns there.
+    const joinsLine =
+      isWaitList(waitList, 'limit') && replica.due.lanes.releasedFrom(task.key) !== waitList
+    const overflow = joinsLine ? this.#overflow.divert(task) : undefined
+    const needsHandshake = isWaitList(waitList, 'handshake')
+    const lacksConnection = (): boolean =>
+      needsHandshake || hosts.describeOpenBreaker(waitList) === ''
+    limits.park(task, overflow ?? waitList, lacksConnection)
+    this.#advancer.noteParked(task)
+    this.#waitTimeouts.note(task, waitList, asOfMs)
+  }
+
+  /**
+   * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
+   */
+  takeStartable(laneSet: SlotLanes, slots: number, asOfMs: number): TaskRecord[] {
+    const { due } = this.#options.replica
+    const taken: TaskRecord[] = []
+    const parked: TaskRecord[] = []
+    const admit = (task: TaskRecord): boolean => {
+      this.#backlog.noteRead(task)
+      const waitList = this.#conditions.admit(task, asOfMs)
+      if (waitList === undefined) taken.push(task)
+      else {
+        parked.push(task)
+        this.park(task, waitList, asOfMs)
+      }
+      return waitList === undefined
+    }
+    const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
+    laneSet.takeAfterRefusals(slots, asOfMs, admit)
+    let batchSize = firstBatchSize
+    let isExhausted = false
+    let bytes = 0
+    const hasTime = (): boolean => this.#fitsPass('others', parked.length, bytes) && !isOverBudget()
+    while (taken.length < slots && hasTime()) {
+      const count = Math.min(batchSize, slots - taken.length)
+      const some = laneSet.take(count, slots - taken.length, asOfMs)
+      isExhausted = some.length === 0
+      if (isExhausted) break
+      batchSize *= 2
+      const behind: string[] = []
+      for (const task of some) {
+        bytes += contentBytes(task)
+        // A task released from a wait list has capacity reserved, and must not queue again.
+        if (isOverBudget() && !due.lanes.wasReleased(task.key)) behind.push(task.key)
+        else admit(task)
+      }
+      for (const key of behind.toReversed()) due.putBackReady(key, asOfMs)
+    }
+    // A pass also ends early at a record on disk.
+    if (isMostlyBlocked(parked.length, taken.length) || !hasTime()) laneSet.noteSorting(parked)
+    laneSet.takeBelowSorting(slots - taken.length, asOfMs, admit)
+    // More tasks may be ready than one pass examines, or other shards may not use their slots.
+    const hasMore = laneSet.end() || !isExhausted
+    if (hasMore && taken.length < slots)
+      this.#options.wakeAt(this.#options.clock.wallMs() + this.#options.hosts.restMs)
+    return taken
+  }
+
+  /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
+  routeWorkerTasks(asOfMs: number): void {
+    const { due } = this.#options.replica
+    const { work, clock } = this.#options
+    for (let count = 0, bytes = 0; this.#fitsPass('jobs', count, bytes); count += 1) {
+      const [task] = due.takeWork(1, asOfMs)
+      if (task === undefined) return
+      bytes += contentBytes(task)
+      this.#backlog.noteRead(task)
+      const waitList =
+        this.findPause(task) ??
+        this.#archiveWait.waitListFor(task, asOfMs) ??
+        this.#overflow.divert(task)
+      this.#advancer.noteParked(task)
+      if (waitList === undefined) work.park(task)
+      else this.park(task, waitList, asOfMs)
+    }
+    this.#options.wakeAt(clock.wallMs() + 1)
+  }
+
+  planWaitTimeouts(asOfMs: number): WorkPlan | undefined {
+    return this.#waitTimeouts.plan(asOfMs)
+  }
+
+  /** Makes the tasks ready again whose reason for waiting has ended. */
+  releaseParked(asOfMs: number): void {
+    const { due } = this.#options.replica
+    const { pauses, clock } = this.#options
+    this.#archiveWait.expire(asOfMs)
+    if (this.#conditions.release(due, parkedPerPassMax)) this.#options.wakeAt(clock.wallMs() + 1)
+    if (pauses.nextEndMs !== Number.POSITIVE_INFINITY && due.lanes.waitLists('pause').length > 0) {
+      this.#options.wakeAt(pauses.nextEndMs)
+    }
+    this.#handshakes?.release(parkedPerPassMax)
+    const tryInMs = Math.min(...this.#resources.map((one) => one.release(due, parkedPerPassMax)))
+    if (tryInMs !== Number.POSITIVE_INFINITY)
+      this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
+  }
+
+  #fitsPass(kind: 'jobs' | 'others', parkedCount: number, bytes: number): boolean {
+    const { due } = this.#options.replica
+    const { shardCount } = this.#localLanes
+    const dueCount = due.readyCount + due.uncollectedCount()
+    if (dueCount > Math.min(parkedPerPassMax, largeBacklogFrom / shardCount))
+      this.#hasLargeBacklog = true
+    else if (dueCount <= parkedInBacklogMax.jobs / shardCount) this.#hasLargeBacklog = false
+    const countMax = this.#hasLargeBacklog
+      ? parkedInBacklogMax[kind] / shardCount
+      : parkedPerPassMax
+    return parkedCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerPassMax
+  }
+}
+
+/** Returns whether a pass has met so many blocked tasks that it is probably sorting a backlog. */
+export function isMostlyBlocked(blockedCount: number, startedCount: number): boolean {
+  return blockedCount >= firstBatchSize * Math.max(1, startedCount)
+}
