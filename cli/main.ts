@@ -4,12 +4,10 @@
 import { enableCompileCache, getCompileCacheDir } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { findCacheFolder } from './process/cache-folder.ts'
 
-// Cached code is executed, so it is stored in the user's own directory, never in the shared
-// temporary one.
-const { XDG_CACHE_HOME: cacheHome, HOME: home } = process.env
-const userCache = cacheHome || (home && join(home, '.cache'))
-if (userCache) enableCompileCache(join(userCache, 'schedctl'))
+const userCache = findCacheFolder(process.env)
+if (userCache !== undefined) enableCompileCache(userCache)
 
 // A node replaces its process at the start. Doing that here saves loading the commands twice.
 if (process.argv[2] === 'serve')

@@ -155,7 +155,7 @@ async function commandsAreBundled(dist: string): Promise<StepResult> {
     ...[join(dist, 'bin', 'schedctl.js'), '-e', '127.0.0.1:1', '--timeout', '100ms'],
     ...['task', 'get', 'a'],
   ])
-  const isOk = output.includes('127.0.0.1:1') && output.includes('loaded 3 files')
+  const isOk = output.includes('127.0.0.1:1') && output.includes('loaded 4 files')
   return isOk ? { ok: true } : { ok: false, output }
 }
 

@@ -2,7 +2,16 @@
 // they run the code of an earlier version after an upgrade.
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
@@ -54,4 +63,27 @@ test('the script runs where no cache can be written', (t) => {
     assert.equal(script.exports, 1)
   }
   assert.deepEqual(readdirSync(folder), ['script.cjs'])
+})
+
+test('a cache that others can change is not run', (t) => {
+  const { run, cache } = prepare(t)
+  run().remember('task get')
+  chmodSync(cache, 0o666)
+  assert.deepEqual(run().cachedCommands, [])
+})
+
+test("root does not run another user's cache", { skip: process.geteuid?.() !== 0 }, (t) => {
+  const { run, cache } = prepare(t)
+  run().remember('task get')
+  chownSync(cache, 1_000, 1_000)
+  assert.deepEqual(run().cachedCommands, [])
+})
+
+test('the cache is not written through a link', (t) => {
+  const { run, folder, cache } = prepare(t)
+  const other = join(folder, 'other')
+  writeFileSync(other, 'precious')
+  symlinkSync(other, `${cache}.${process.pid}`)
+  run().remember('task get')
+  assert.equal(readFileSync(other, 'utf8'), 'precious')
 })

@@ -49,12 +49,14 @@ export class CachedScript {
     const temporary = `${path}.${process.pid}`
     try {
       // Open the file first, so that a read-only folder does not cost the serialization each time.
-      fs.writeFileSync(temporary, '', { mode: 0o600 })
-      const line = Buffer.from(`${JSON.stringify([...this.cachedCommands, command])}\n`)
-      const content = Buffer.concat([line, this.#script.createCachedData()])
-      const checksum = Buffer.alloc(checksumBytes)
-      checksum.writeUInt32LE(crc32(content, this.#buildHash))
-      fs.writeFileSync(temporary, Buffer.concat([checksum, content]))
+      // It must be new, because an existing name may be a link to some other file.
+      withFile(temporary, 'wx', (descriptor) => {
+        const line = Buffer.from(`${JSON.stringify([...this.cachedCommands, command])}\n`)
+        const content = Buffer.concat([line, this.#script.createCachedData()])
+        const checksum = Buffer.alloc(checksumBytes)
+        checksum.writeUInt32LE(crc32(content, this.#buildHash))
+        fs.writeFileSync(descriptor, Buffer.concat([checksum, content]))
+      })
       fs.renameSync(temporary, path)
     } catch {
       // Without a cache, commands only start more slowly.
@@ -64,7 +66,8 @@ export class CachedScript {
 
   #readCache(): Cache | undefined {
     try {
-      const stored = fs.readFileSync(this.#cacheFile ?? '')
+      const stored = withFile(this.#cacheFile ?? '', 'r', readIfPrivate)
+      if (stored === undefined) return undefined
       const content = stored.subarray(checksumBytes)
       // V8 checks only its own version and the source's length. It would run damaged code, or that
       // of another build.
@@ -76,4 +79,20 @@ export class CachedScript {
       return undefined
     }
   }
+}
+
+function withFile<T>(file: string, flags: string, use: (descriptor: number) => T): T {
+  const descriptor = fs.openSync(file, flags, 0o600)
+  try {
+    return use(descriptor)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}
+
+/** The cache is executed, so nobody but this user may have been able to write it. */
+function readIfPrivate(descriptor: number): Buffer | undefined {
+  const { uid, mode } = fs.fstatSync(descriptor)
+  const isPrivate = uid === process.geteuid?.() && (mode & 0o022) === 0
+  return isPrivate ? fs.readFileSync(descriptor) : undefined
 }
