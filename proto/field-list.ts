@@ -15,6 +15,7 @@ export type { FieldRow, Section, Syntax } from './field-row.ts'
 export type { Message } from './message-json.ts'
 export { findOperationWords } from './operation-words.ts'
 export {
+  countShownAttempts,
   formatStateWords,
   nameState,
   parseStateWords,

@@ -12,6 +12,7 @@ export type RetryingWord = 'BACKOFF' | (typeof snoozedWords)[number]
 interface ShownTask {
   readonly state?: string | undefined
   readonly snoozed?: boolean | undefined
+  readonly attemptCount?: number | undefined
   readonly steps?: {
     readonly callingCount?: number
     readonly sleepingCount?: number
@@ -24,6 +25,16 @@ export function nameState({ state = '', snoozed, steps }: ShownTask): string {
   if (!snoozed || state !== 'TASK_STATE_RETRYING') return state.replace('TASK_STATE_', '')
   if (steps?.callingCount || steps?.signalCount) return 'WAITING'
   return steps?.sleepingCount ? 'SLEEPING' : 'SNOOZED'
+}
+
+/**
+ * Returns the number of attempts that is shown for the task. The API does not count an attempt
+ * while its job sleeps or waits, so a job with steps would seem never to have started.
+ */
+export function countShownAttempts({ attemptCount = 0, snoozed, steps }: ShownTask): number {
+  if (!steps) return attemptCount
+  // A job that was cancelled in its sleep is no longer snoozed.
+  return snoozed ? attemptCount + 1 : Math.max(1, attemptCount)
 }
 
 /** Converts words in upper case to the fields `states` and `retrying_kinds` of a filter. */

@@ -1,6 +1,6 @@
 // Table columns and detail views of schedules, their matching times and their occurrences.
 
-import type { Message } from '#proto/fields'
+import { countShownAttempts, type Message } from '#proto/fields'
 import {
   duration,
   enumName,
@@ -298,7 +298,7 @@ export const occurrenceKind: MessageKind = defineKind('Task', {
     { header: 'STATE', cell: (task, show) => state('TASK_STATE_', task.state, show) },
     { header: 'WHY', cell: explainOccurrence },
     { header: 'SOURCE', cell: (task) => formatEnumOption('TRIGGER_SOURCE_', task.triggerSource) },
-    { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
+    { header: 'ATTEMPTS', cell: (task) => text(countShownAttempts(task)) },
     { header: 'ENDED', cell: (task, show) => show.time(task.endTime) },
     { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
     { header: 'STARTED', wide: true, cell: (task, show) => show.time(task.startTime) },

@@ -2,6 +2,7 @@
 
 import { styleText } from 'node:util'
 import {
+  countShownAttempts,
   type DefinedMessage,
   formatDestinationText,
   type Message,
@@ -107,7 +108,7 @@ export const taskKind: MessageKind = defineKind('Task', {
     { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
     { header: 'STATE', cell: (task, show) => state('', nameState(task), show) },
     { header: 'DUE', cell: (task, show) => describeWait(task) || show.time(task.scheduleTime) },
-    { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
+    { header: 'ATTEMPTS', cell: (task) => text(countShownAttempts(task)) },
     { header: 'QUEUE', cell: (task) => text(task.queue) },
     { header: 'TARGET', cell: formatTarget },
     { header: 'NAMESPACE', wide: true, cell: (task) => text(task.namespace) },
@@ -239,7 +240,7 @@ function taskDetails(task: Task, show: CellFormatter): Details {
 }
 
 function formatAttemptCount(task: Task): string {
-  const [count, max] = [task.attemptCount ?? 0, Number(task.retryPolicy?.maxAttempts)]
+  const [count, max] = [countShownAttempts(task), Number(task.retryPolicy?.maxAttempts)]
   if (task.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE') return `${count} (at most once)`
   if (!(max > 0)) return `${count} of any number`
   if (task.steps !== undefined) return `${count}, and at most ${max} for each step`

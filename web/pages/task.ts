@@ -2,6 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
+import { countShownAttempts } from '#proto/fields'
 import { get, path } from '../api.ts'
 import {
   card,
@@ -176,9 +177,8 @@ function renderLimits(task: Task): ComponentChildren {
 
 /** Formats the number of attempts. The maximum is omitted if only the task's age limits them. */
 function attemptsText(task: Task): string {
-  const { retryPolicy, redriveCount = 0, steps, snoozed } = task
-  // The API counts the attempt of a sleeping or snoozed task only once it continues.
-  const attemptCount = (task.attemptCount ?? 0) + (snoozed ? 1 : 0)
+  const { retryPolicy, redriveCount = 0, steps } = task
+  const attemptCount = countShownAttempts(task)
   const { maxAttempts = 0 } = retryPolicy ?? {}
   if (steps && maxAttempts > 0) return `${attemptCount}, at most ${maxAttempts} for each step`
   const isRedriven = redriveCount > 0 && maxAttempts > 0

@@ -1,5 +1,6 @@
 // The banner at the top of a task's page, which explains why the task did or did not run.
 
+import { countShownAttempts } from '#proto/fields'
 import { type ComponentChildren, h } from 'preact'
 import { callout, relativeTime } from '../controls.ts'
 import { skipText, formatSpan, formatEnum } from '../format.ts'
@@ -195,7 +196,8 @@ function explainUnsuccessfulEnd(task: Task, explanation: string): Verdict {
     default: {
       // The reason that the user gave for cancelling is available only in the explanation's text.
       const given = /^[^:]*: (.*)/s.exec(explanation)?.[1]
-      const what = attemptCount === 0 ? 'Did not run: it was cancelled ' : 'Was cancelled '
+      const hasRun = countShownAttempts(task) > 0
+      const what = hasRun ? 'Was cancelled ' : 'Did not run: it was cancelled '
       const reasons = [why, given === undefined ? '' : `reason: ${given}`]
       return { tone: '', headline: [what, relativeTime(endTime), '.'], reasons }
     }
