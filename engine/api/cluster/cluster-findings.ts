@@ -55,7 +55,7 @@ export function listFindings(node: ApiNode, view: ClusterView): Finding[] {
     ...nodes.flatMap((one) => (one.alive ? readReport(one, reports.get(one.nodeId)) : [])),
     ...nodes.flatMap((one) => findUnheardStart(one, reports)),
     ...findShardsAhead(view, node.quorumBoundedClock.wallMs()),
-    ...listPlacementFindings(topology, node.config.backup.every !== undefined),
+    ...listPlacementFindings(topology, reports),
     ...toFindings('ACCESS', accessWarnings(access)),
     ...listBackupFindings(reports, readBackupSchedule(table), node.quorumBoundedClock.wallMs()),
   ]

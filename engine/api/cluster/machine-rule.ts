@@ -3,6 +3,7 @@
 // machine would stop the cluster or lose data.
 
 import { mayHold } from '#engine/cluster/metadata/placement'
+import type { NodeReport } from '#engine/cluster/metadata/node-status'
 import {
   hostOf,
   isInMetadataGroup,
@@ -30,11 +31,13 @@ export function assertMayHold(
   )
 }
 
-/**
- * `isBackedUp` says whether backups are scheduled. If they fail, that is a problem of its own, so
- * it does not count here.
- */
-export function listPlacementFindings(state: Topology, isBackedUp: boolean): Finding[] {
+export function listPlacementFindings(
+  state: Topology,
+  reports: ReadonlyMap<number, Pick<NodeReport, 'backup'>>,
+): Finding[] {
+  // Any node's schedule counts, so that all nodes of a machine give the same answer (HEALTH-3).
+  // Failing backups and differing settings are problems of their own.
+  const isBackedUp = [...reports.values()].some(({ backup }) => backup?.isScheduled)
   const findings = listPlacementWarnings(state).map((text, at) =>
     createFinding('PLACEMENT', text, { subject: String(at + 1) }),
   )

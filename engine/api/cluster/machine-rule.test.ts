@@ -1,0 +1,20 @@
+// Tests the finding about a single server. A failure means that it reports a problem for ever, or
+// none although nothing would survive its loss.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { listPlacementFindings } from './machine-rule.ts'
+
+function judge(hosts: string[], scheduled: boolean[]): string | undefined {
+  const nodes = hosts.map((host, at) => ({ id: at + 1, zone: 'a', host, peer: `${host}:1` }))
+  const topology = { nodes, replicationFactor: 3, shards: 0, placement: [] }
+  const reports = new Map(scheduled.map((isScheduled, at) => [at + 1, { backup: { isScheduled } }]))
+  return listPlacementFindings(topology as never, reports as never)[0]?.severity
+}
+
+test('HEALTH-3: one machine is no problem if any of its nodes schedules backups', () => {
+  assert.equal(judge(['x', 'x'], [true, false]), 'INFO')
+  assert.equal(judge(['x', 'x'], [false, true]), 'INFO')
+  assert.equal(judge(['x', 'x'], [false, false]), 'WARNING')
+  assert.equal(judge(['x', 'y'], [true, true]), 'WARNING')
+})
