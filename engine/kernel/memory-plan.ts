@@ -54,6 +54,11 @@ export interface MemoryPlan {
   readonly unarchivedBytesMax: number
   /** The log entries of all Raft groups that are kept for followers which lag. */
   readonly laggingLogBytesMax: number
+  /**
+   * The log entries that one Raft group keeps for a follower which receives a snapshot. A node
+   * sends two at a time. With less, the transfer of a busy shard would start again more often.
+   */
+  readonly catchUpLogBytesMax: number
 }
 
 export function computeMemoryPlan(settings: MemorySettings, machineBytes: number): MemoryPlan {
@@ -88,6 +93,7 @@ export function computeMemoryPlan(settings: MemorySettings, machineBytes: number
     historyTierBytesMax: share(64),
     unarchivedBytesMax: share(8),
     laggingLogBytesMax: share(8),
+    catchUpLogBytesMax: share(12),
   }
 }
 

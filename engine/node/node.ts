@@ -194,8 +194,9 @@ export class SchedNode implements NodeParts {
     const log = this.health.disk.watch(this.log)
     const tuning = { ...config.timing, ...config.raft, keptAfter: this.archiver.keptAfter }
     const ports = { log, clock, transport: this.withdrawal.filter(transport) }
-    const laggingBytesMax = readMemoryPlan().laggingLogBytesMax / config.cluster.shards
-    this.host = createHost({ self, ...ports, ...tuning, laggingBytesMax, onFatal })
+    const { laggingLogBytesMax, catchUpLogBytesMax: catchUpBytesMax } = readMemoryPlan()
+    const kept = { laggingBytesMax: laggingLogBytesMax / config.cluster.shards, catchUpBytesMax }
+    this.host = createHost({ self, ...ports, ...tuning, ...kept, onFatal })
     for (const raftGroup of this.log.recovered()) this.recovered.set(raftGroup.group, raftGroup)
     this.shards = new ShardSet(this)
     this.router = this.createRouter()

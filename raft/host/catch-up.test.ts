@@ -3,7 +3,7 @@
 // Run: slow
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { defined } from '#base/assert'
 import { CatchUp } from './catch-up.ts'
 import type { SnapshotCut } from './ports.ts'
@@ -27,8 +27,9 @@ test('a stream may take any time, and the silence after it grows with its size',
   assert.deepEqual(abandonedAt(660), [true, true])
 })
 
-test('a snapshot that the log has left behind is replaced before it is installed', async (t) => {
-  const trio = new Trio({ seed: 1, electionTicks: 500 })
+/** Holds up a snapshot while the leader logs `loggedBytes`. Returns whether it dropped any. */
+async function catchUpAfter(t: TestContext, loggedBytes: number, catchUpBytesMax = Infinity) {
+  const trio = new Trio({ seed: 1, electionTicks: 500, catchUpBytesMax })
   t.after(() => trio.stop())
   trio.node(1).handle.campaign()
   const leader = await trio.waitForLeader()
@@ -48,9 +49,21 @@ test('a snapshot that the log has left behind is replaced before it is installed
   trio.network.holdsChunks = true
   trio.network.cutOff.delete(lagging.id)
   await until(() => trio.network.chunksSent > 0)
-  await append(34, retainedBytesCatchUpMax / 32)
+  const heldAtIndex = leader.core.lastIndex
+  await append(34, loggedBytes / 32)
+  const hasDroppedEntries = leader.core.firstIndex > heldAtIndex + 1
   trio.network.holdsChunks = false
   await until(() => lagging.machine.appliedIndex === leader.machine.appliedIndex)
   assert.equal(lagging.machine.installs, 1)
   trio.check()
+  return hasDroppedEntries
+}
+
+test('a snapshot that the log has left behind is replaced before it is installed', async (t) => {
+  assert.equal(await catchUpAfter(t, retainedBytesCatchUpMax), true)
+})
+
+test('a node with little memory keeps less of its log for a snapshot', async (t) => {
+  assert.equal(await catchUpAfter(t, 4 << 20), false)
+  assert.equal(await catchUpAfter(t, 4 << 20, 2 << 20), true)
 })

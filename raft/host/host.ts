@@ -45,6 +45,8 @@ export interface HostOptions {
   readonly retainedBytes?: number
   /** Lowers the log bytes that each Raft group retains for a live follower that lags. */
   readonly laggingBytesMax?: number
+  /** Lowers the log bytes that each Raft group retains for a follower that gets a snapshot. */
+  readonly catchUpBytesMax?: number
   /**
    * Returns the index after which a Raft group's log must be kept, in memory and on disk, even if
    * the state is already durable beyond it.
@@ -92,7 +94,8 @@ export class Host {
     this.transport = options.transport
     this.clock = options.clock
     const { retainedBytes = retainedBytesMin, laggingBytesMax = Infinity } = options
-    this.retention = { retainedBytes, laggingBytesMax }
+    const { catchUpBytesMax = Infinity } = options
+    this.retention = { retainedBytes, laggingBytesMax, catchUpBytesMax }
     this.keptAfter = options.keptAfter ?? (() => Infinity)
     const onFatal = (error: unknown): void => {
       if (this.failed) return

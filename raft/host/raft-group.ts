@@ -50,6 +50,7 @@ interface QueuedProposal {
 export interface LogRetention {
   readonly retainedBytes: number
   readonly laggingBytesMax: number
+  readonly catchUpBytesMax: number
 }
 
 export interface RaftGroupOptions {
@@ -120,6 +121,7 @@ export class RaftGroup {
   private retainedBytes = 0
   private readonly retainedBytesMin: number
   private readonly laggingBytesMax: number
+  private readonly catchUpBytesMax: number
   private readonly followsLazily: boolean
 
   constructor(options: RaftGroupOptions & LogRetention & { nowMs: () => number }) {
@@ -129,6 +131,7 @@ export class RaftGroup {
     this.machine = options.machine
     this.retainedBytesMin = options.retainedBytes
     this.laggingBytesMax = Math.min(retainedBytesMax, options.laggingBytesMax)
+    this.catchUpBytesMax = Math.min(retainedBytesCatchUpMax, options.catchUpBytesMax)
     this.onLeadership = options.onLeadership
     this.nowMs = options.nowMs
     this.followsLazily = options.followsLazily === true
@@ -324,7 +327,7 @@ export class RaftGroup {
       if (this.catchingUp.has(node)) needed = Math.min(needed, reached)
       else if (recentActive) needed = Math.min(needed, match)
     }
-    const bytesMax = this.catchingUp.size > 0 ? retainedBytesCatchUpMax : this.laggingBytesMax
+    const bytesMax = this.catchingUp.size > 0 ? this.catchUpBytesMax : this.laggingBytesMax
     let bytes = this.retainedBytes
     let until = this.core.firstIndex - 1
     for (const { index, bytes: size } of this.sizes) {

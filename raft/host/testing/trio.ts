@@ -36,6 +36,7 @@ export interface TrioOptions {
   readonly followsLazily?: boolean
   readonly mayPostpone?: () => boolean
   readonly keptAfter?: () => number
+  readonly catchUpBytesMax?: number
 }
 
 export function startNode(
@@ -71,6 +72,7 @@ export function startNode(
     electionTicks,
     heartbeatTicks: defaultRaftConfig.heartbeatTicks,
     keptAfter: options.keptAfter ?? (() => Infinity),
+    catchUpBytesMax: options.catchUpBytesMax ?? Infinity,
     onFatal: (error) => fatal.push(error),
   })
   const handle = host.addRaftGroup({
