@@ -4,7 +4,7 @@
 //   PROBLEM-6. A dead letter counts as open until it has been read and found settled. A count that
 //       is out of date therefore hides no new failure, and an undeleted one only for minutes.
 
-import { type Clock, nextTurn } from '#base/clock'
+import { type Clock, nextTurn, waitAtMost } from '#base/clock'
 import {
   countedStates,
   findSuperseder,
@@ -33,7 +33,15 @@ export const settledLimits = {
    * case, and the older ones all count as open.
    */
   openMax: 100,
-  pageSize: 100,
+  /** All shards may read a page in the same turn of the event loop, at 0.15 ms for each letter. */
+  pageSize: 32,
+  /**
+   * A scan is not repeated for this long for each settled dead letter that it has read, beyond the
+   * first `settledUnpacedMax`. Otherwise a trickle of reruns would have thousands read without end.
+   * A higher value keeps an alert open for longer after a large repair, up to `renewAfterMs`.
+   */
+  restMsPerLetter: 50,
+  settledUnpacedMax: 100,
   /** How long one request waits for scans. The next one continues them. */
   waitMsMax: 500,
   /**
@@ -132,7 +140,8 @@ export class SettledLetters {
     const untilMs = this.#clock.monotonicMs() + settledLimits.waitMsMax
     const refreshed = this.#turn.then(() => this.#refresh(source, queues, untilMs))
     this.#turn = refreshed.catch(() => {})
-    await refreshed
+    // A scan begins with a flush, which takes seconds on a saturated node.
+    await waitAtMost(this.#clock, settledLimits.waitMsMax, refreshed)
     return queues.flatMap((queue) => {
       const scan = this.#ended.get(queue)
       const count = scan?.countSettled(countDead(source.machine, queue)) ?? 0
@@ -181,10 +190,13 @@ export class SettledLetters {
     const [scan, dead] = [this.#ended.get(queue), countDead(machine, queue)]
     if (dead === 0) return false
     if (scan === undefined || this.#running.has(queue)) return true
+    const { renewAfterMs, restMsPerLetter, settledUnpacedMax } = settledLimits
+    const ageMs = this.#clock.monotonicMs() - scan.startedMs
+    if (ageMs > renewAfterMs) return true
+    if (ageMs < (scan.settled - settledUnpacedMax) * restMsPerLetter) return false
     const expected = scan.deadAtStart + scan.failedSince
     // Undeleted dead letters come back without an event.
     if (dead > expected) return true
-    if (this.#clock.monotonicMs() > scan.startedMs + settledLimits.renewAfterMs) return true
     if (scan.countSettled(dead) === dead) return false
     return scan.isStale || (dead < expected && scan.settled > 0)
   }
