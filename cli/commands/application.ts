@@ -14,7 +14,7 @@ export const applicationCommands = [
     },
     examples: ['application delete quickstart --dry-run'],
     notes:
-      'Stop its workers first. No task is cancelled or deleted.\n' +
+      'Stop its workers first. Tasks stay, except for runs that wait for their jitter.\n' +
       '"schedctl job list" shows the applications and their jobs.',
     async run({ call, out, namespace }, { dryRun = false, allowMissing = false }, application) {
       const request = { namespace, application, dryRun, allowMissing }

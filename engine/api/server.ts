@@ -173,6 +173,7 @@ export function buildApiHandlers(node: ApiNode): Api {
     ...resourceHandlers({
       ...context,
       workers: createQuickWorkerList(node),
+      listSilentNodes: () => node.nodeIds().filter((id) => !node.isAlive(id)),
       testConnection: (name, timeoutMs) => node.connections.test(name, timeoutMs),
       awaitsFiles: true,
     }),

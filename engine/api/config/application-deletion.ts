@@ -1,6 +1,6 @@
 // Implements ConfigService.DeleteApplication. It plans first, and a dry run returns that same plan.
-//   RESOURCE-11. Deleting an application removes only what it has declared, and no task (JOB-3). A
-//       queue stays while anything else needs it.
+//   RESOURCE-11. Deleting an application removes only what it has declared, and no task (JOB-3) but
+//       the runs that a schedule's deletion skips. A queue stays while anything else needs it.
 //
 // The deletion is several writes, of kinds that every version knows. If it is interrupted, another
 // call finds what is left.
@@ -9,6 +9,7 @@ import { listDeclarations } from '#engine/catalog/declaration-record'
 import { applicationLabel, type JobMessage } from '#engine/catalog/job-record'
 import { buildRemovals } from '#engine/catalog/resource-table'
 import { defaultQueue } from '#engine/kernel/default-names'
+import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
@@ -17,12 +18,18 @@ import type { QueueContext } from '../queues/queue-stats-reader.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { commitChanges, notFound } from '../request/resource-calls.ts'
+import { toRichStatus } from '../request/status.ts'
 import { checkNamespace } from '../request/validate.ts'
+import type { Warning } from '../request/warnings.ts'
 import { busyError } from '../service/errors.ts'
-import { checkDeclaredName, declaredLabel, listExistingResources } from './application-service.ts'
+import {
+  checkDeclaredName,
+  declaredLabel,
+  type Existing,
+  listExistingResources,
+} from './application-service.ts'
 import { ApplicationUsers } from './application-users.ts'
 import type { ConfigApply } from './config-apply.ts'
-import type { Deletion } from './config-kinds.ts'
 import { describeDeletion } from './config-service.ts'
 import { type Application, type JobWrite, planJobRemovals, writeJobs } from './declared-jobs.ts'
 
@@ -34,9 +41,9 @@ const workersNamedMax = 10
 const formsPerEntryMax = 100
 
 interface Plan {
-  readonly revisions: string[]
+  readonly declarations: ReturnType<typeof listDeclarations>
   /** The schedules come first, because they must be deleted before their queues. */
-  readonly deletions: readonly Deletion[]
+  readonly deletions: readonly Existing[]
   readonly jobs: readonly JobWrite[]
   /** The queues that stay, each with its reason. */
   readonly kept: readonly Change[]
@@ -52,12 +59,14 @@ export const applicationDeletionMethods: Methods<'ConfigService', Context> = {
     const application = { namespace, name: request.application }
     const key = joinKey(namespace, application.name)
     const plan = await planDeletion(context, application, call)
-    const { revisions, deletions, jobs, kept } = plan
+    const { deletions, jobs, kept } = plan
+    const revisions = plan.declarations.map(({ revision }) => revision)
     const workers = plan.workers.slice(0, workersNamedMax)
-    const planned = [...deletions.map(describeDeletion), ...jobs.flatMap((one) => one.change ?? [])]
+    const findings = { revisions, workers, warnings: warnOfSilentNodes(context) }
+    const planned = [...deletions.map(describeWithRuns), ...jobs.flatMap((one) => one.change ?? [])]
     const isMissing = revisions.length + planned.length + kept.length === 0
     if (isMissing && !request.allowMissing) throw notFound('application', key)
-    if (request.dryRun || isMissing) return { changes: [...planned, ...kept], revisions, workers }
+    if (request.dryRun || isMissing) return { changes: [...planned, ...kept], ...findings }
     if (workers.length > 0) {
       const count = formatCount(plan.workers.length, 'connected worker')
       const problem = `application ${key} has ${count} (${formatNames(plan.workers)})`
@@ -68,7 +77,7 @@ export const applicationDeletionMethods: Methods<'ConfigService', Context> = {
       )
     }
     const made = await applyDeletion(context, application, plan, call)
-    return { changes: [...made, ...kept], revisions, workers }
+    return { changes: [...made, ...kept], ...findings }
   },
 }
 
@@ -90,9 +99,13 @@ async function planDeletion(
   )
   const schedules = own.filter(({ kind }) => kind.field === 'schedule')
   const queues = own.filter(({ kind }) => kind.field === 'queue')
-  const jobs = context.view
-    .jobs(namespace)
-    .flatMap(({ message }) => (message.application === name ? [message] : []))
+  // Both are read before the next wait, so that the writes can tell whether a deploy came between.
+  const declarations = listDeclarations(context.store.table, namespace, name)
+  const jobs = context.view.jobs(namespace).filter(({ message }) => message.application === name)
+  const countSkipped = (queue: string, handler?: string): number =>
+    schedules
+      .filter((one) => one.queue === queue && (handler === undefined || one.handler === handler))
+      .reduce((sum, { jitteredCount = 0 }) => sum + jitteredCount, 0)
   const here = connected.filter((worker) => worker.namespace === namespace)
   const isOwn = ({ labels }: (typeof here)[number]): boolean => labels[applicationLabel] === name
   const users = new ApplicationUsers(context, application, {
@@ -101,24 +114,45 @@ async function planDeletion(
   })
   if (queues.length + jobs.length > 0) await users.readSchedules(schedules.map(({ id }) => id))
 
-  const deletions: Deletion[] = [...schedules]
+  const deletions = [...schedules]
   const kept: Change[] = []
   for (const queue of queues) {
-    const reason = await users.findReasonToKeep(queue.id)
+    const reason = await users.findReasonToKeep(queue.id, countSkipped(queue.id))
     if (reason === undefined) deletions.push(queue)
     else {
       const warnings = [`stays, because ${reason}`]
       kept.push({ ...describeDeletion(queue), action: 'CHANGE_ACTION_NONE', warnings })
     }
   }
-  const removals = await planJobRemovals(context, jobs, call)
+  const messages = jobs.map(({ message }) => message)
+  const removals = await planJobRemovals(context, messages, call, (job) =>
+    countSkipped(job.queue, job.jobId),
+  )
   return {
-    revisions: listDeclarations(context.store.table, namespace, name).map((one) => one.revision),
+    declarations,
     deletions,
-    jobs: removals.map((write) => warnOfSchedules(write, users)),
+    jobs: removals.map((write, at) => ({
+      ...warnOfSchedules(write, users),
+      version: jobs[at]?.record.version,
+    })),
     kept,
     workers: [...new Set(here.filter(isOwn).map(({ workerId }) => workerId))].sort(),
   }
+}
+
+function describeWithRuns(resource: Existing): Change {
+  const count = (resource.jitteredCount ?? 0) + (resource.bufferedCount ?? 0)
+  const warnings = count === 0 ? [] : [`its deletion skips ${formatCount(count, 'waiting run')}`]
+  return { ...describeDeletion(resource), warnings }
+}
+
+/** This is no reason to refuse, or one dead node would prevent every deletion. */
+function warnOfSilentNodes(context: Context): Warning[] {
+  return (context.listSilentNodes?.() ?? []).map((id) => ({
+    code: 'WORKERS_UNKNOWN',
+    field: 'application',
+    message: `may still have workers on node ${id}, which does not answer`,
+  }))
 }
 
 function warnOfSchedules(write: JobWrite, users: ApplicationUsers): JobWrite {
@@ -134,21 +168,34 @@ function warnOfSchedules(write: JobWrite, users: ApplicationUsers): JobWrite {
 async function applyDeletion(
   context: Context,
   { namespace, name }: Application,
-  { deletions, jobs }: Plan,
+  { declarations, deletions, jobs }: Plan,
   call: CallContext,
 ): Promise<Change[]> {
   const write = { call, requestId: '', method: 'DeleteApplication' }
   // The declarations go first. The server would apply one that waits, and create everything again.
   const listStored = () => listDeclarations(context.store.table, namespace, name)
-  if (listStored().length > 0) {
-    await commitChanges(context, write, () => buildRemovals(listStored().map((one) => one.record)))
+  const planned = new Set(declarations.map(({ record }) => record.version))
+  const planRemovals = () => {
+    const records = listStored().map(({ record }) => record)
+    if (records.every(({ version }) => planned.has(version))) return buildRemovals(records)
+    const problem = `application ${joinKey(namespace, name)} has just been declared again`
+    throw new SchedulerError('VERSION_MISMATCH', `${problem}, so nothing was deleted`)
   }
+  if (listStored().length > 0) await commitChanges(context, write, planRemovals)
   const what = { plans: [], deletions, namespace, requestId: '' }
   const errors = await context.applier.applyPlans(what, call)
   const deleted = deletions.map((one, at) => ({
-    ...describeDeletion(one),
+    ...(errors[at] ? describeDeletion(one) : describeWithRuns(one)),
     error: errors[at] ?? null,
   }))
+  // A schedule that is left would go on making runs of a job that nobody has declared.
+  if (deleted.some(({ kind, error }) => kind === 'RESOURCE_KIND_SCHEDULE' && error !== null)) {
+    const busy = busyError('application', name, 'a schedule of its application is still there')
+    const { code, message } = toRichStatus(busy)
+    const error = { code, message, details: [] }
+    const held = jobs.flatMap(({ change }) => (change ? { ...change, warnings: [], error } : []))
+    return [...deleted, ...held]
+  }
   const listForms = () =>
     listUnusedForms(
       context,

@@ -18,7 +18,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { formatEtag } from '#engine/shard/task-output'
-import { idOf } from '#machine'
+import { idOf, lifeOf, listWaitingForJitter } from '#machine'
 import { type MessageOutputs, toJson } from '#proto'
 import { callerHasRole } from '../access/guard.ts'
 import type { QueueContext } from '../queues/queue-stats-reader.ts'
@@ -84,11 +84,14 @@ interface Write extends GivenResource {
   readonly seenEtag: string
 }
 
-interface Existing extends Deletion {
+export interface Existing extends Deletion {
   readonly labels: Readonly<Record<string, string>>
   /** The handler and the queue of a schedule's runs. */
   readonly handler?: string | undefined
   readonly queue?: string
+  /** The runs that a schedule's deletion skips. Only those that wait for their jitter are tasks. */
+  readonly jitteredCount?: number
+  readonly bufferedCount?: number
   /** True for a producer's queue whose declaration is still expected (RESOURCE-10). */
   readonly isExpected?: boolean
 }
@@ -288,11 +291,18 @@ export async function listExistingResources(
     for (let afterId = prefix; ; ) {
       const list = { ...page, ...bounds, afterId }
       const { schedules, nextAfterId } = await context.router.call(shard, 'list', list, deadlineMs)
-      for (const { key, spec, version, template } of schedules) {
+      for (const schedule of schedules) {
+        const { key, spec, version, template } = schedule
         const { labels } = decodeSchedule(spec).message
         const id = idOf(key)
         if (!id.startsWith(prefix)) continue
-        const runs = { handler: template.extra?.handler, queue: template.queue }
+        const life = lifeOf(schedule)
+        const runs = {
+          handler: template.extra?.handler,
+          queue: template.queue,
+          jitteredCount: listWaitingForJitter(life, context.clock.wallMs()).length,
+          bufferedCount: life.buffer.length,
+        }
         found.push({ kind: kinds.schedule, id, etag: formatEtag(version), labels, ...runs })
       }
       if (nextAfterId === undefined || !nextAfterId.startsWith(prefix)) return found

@@ -65,7 +65,8 @@ export class ApplicationUsers {
     return this.#scheduleCounts.get(`${job.queue} ${job.jobId}`) ?? 0
   }
 
-  async findReasonToKeep(queue: string): Promise<string | undefined> {
+  /** `skippedCount` of the queue's tasks end with the schedules that are deleted. */
+  async findReasonToKeep(queue: string, skippedCount: number): Promise<string | undefined> {
     const other = this.#findOtherApplication(queue)
     if (other !== undefined) return `the application ${other} uses it`
     const worker = this.#around.workers.find((one) => takesFrom(one, queue))
@@ -75,7 +76,7 @@ export class ApplicationUsers {
     if (!this.#hasAllSchedules) return 'there are too many schedules to check whether one uses it'
     const name = { namespace: this.#application.namespace, id: queue }
     const numbers = await readQueueNumbers(this.#context, name, this.#around.call)
-    const [live, dead] = [liveCount(numbers), numbers.byState.FAILED]
+    const [live, dead] = [liveCount(numbers) - skippedCount, numbers.byState.FAILED]
     if (live > 0) return `it has ${formatCount(live, 'unfinished task')}`
     // Without its queue, a dead letter cannot be rerun, and a redrive ignores the queue's limits.
     return dead === 0 ? undefined : `it has ${formatCount(dead, 'dead letter')}`

@@ -188,6 +188,8 @@ export interface JobWrite {
   readonly job: JobMessage
   readonly deletesRecord?: boolean
   readonly isUnchanged?: boolean
+  /** If this is set, the write fails unless the stored job still has this version. */
+  readonly version?: number | undefined
   /** What the caller is told. It is absent if only the record of a removed job is cleaned up. */
   readonly change: Change | undefined
 }
@@ -256,17 +258,19 @@ export async function removeJobs(
 /**
  * Plans one write for each job. A job that still has unfinished tasks is only marked, so that the
  * list of jobs goes on showing that nobody runs them (JOB-3). A later call deletes its record.
+ * `countSkipped` says how many of those tasks the caller will have ended by then.
  */
 export async function planJobRemovals(
   context: ServiceContext,
   jobs: readonly JobMessage[],
   call: CallContext,
+  countSkipped: (job: JobMessage) => number = () => 0,
 ): Promise<JobWrite[]> {
   const counted = await countJobTasks(context, jobs, call)
   return jobs.map((job, at): JobWrite => {
     const totals = findHeir(context, job) === undefined ? counted[at] : undefined
     const { waiting = 0, running = 0, lowerBound = false } = totals ?? {}
-    const count = waiting + running
+    const count = Math.max(0, waiting - countSkipped(job)) + running
     const deletesRecord = count === 0 && !lowerBound
     const cancel = `schedctl task cancel --target ${job.jobId} --queue ${job.queue}`
     const advice = `they wait for a worker that has this job; "${cancel}" cancels them`
@@ -299,9 +303,13 @@ export async function writeJobs(
   return changes
 }
 
-function planWrite({ store }: ServiceContext, { job, deletesRecord }: JobWrite): ResourceChange[] {
+function planWrite({ store }: ServiceContext, write: JobWrite): ResourceChange[] {
+  const { job, deletesRecord, version } = write
   const key = buildJobKey(job)
-  const expected = store.table.get('job', key)?.version ?? 'absent'
+  const stored = store.table.get('job', key)?.version
+  // Whoever has deleted the job meanwhile has done this write's work.
+  if (stored === undefined && version !== undefined) return []
+  const expected = version ?? stored ?? 'absent'
   if (deletesRecord !== true) return [{ kind: 'job', key, expected, value: jobCodec.encode(job) }]
   return expected === 'absent' ? [] : [{ kind: 'job', key, expected, value: undefined }]
 }

@@ -31,6 +31,8 @@ const concurrentReadsMax = 10
 export interface QueueContext extends ServiceContext {
   /** The workers connected to any node. */
   readonly workers: () => Promise<readonly ListedWorker[]>
+  /** Lists the nodes that do not answer, whose workers are therefore missing from that list. */
+  readonly listSilentNodes?: () => readonly number[]
 }
 
 export async function readQueueNumbers(
