@@ -3,7 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { wholeMessage } from '#proto'
 import type { ResponseOf } from '../request/methods.ts'
+import { resourceHandlers } from '../resource-handlers.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 async function openShop(t: TestContext, more: object = {}) {
@@ -96,4 +98,15 @@ test('a run that waits for its jitter is announced as skipped, and keeps nothing
   ])
   assert.deepEqual(await remove(), planned)
   assert.deepEqual(listJobs(), [])
+})
+
+test('a silent node does not prevent the deletion, but is mentioned', async (t) => {
+  const { f } = await openShop(t)
+  const handlers = resourceHandlers({ ...f.context, listSilentNodes: () => [3] })
+  const request = { ...wholeMessage('DeleteApplicationRequest'), application: 'shop' }
+  const answer = await handlers['ConfigService/DeleteApplication']?.(request as never, {
+    timeoutMs: 5_000,
+  })
+  assert.match(JSON.stringify(answer), /WORKERS_UNKNOWN.*on node 3/)
+  assert.deepEqual(f.context.view.jobs('default'), [])
 })
