@@ -8,7 +8,7 @@ const together = 'ids'
 
 /**
  * Urgent webhooks are due just after another queue's campaign. A slow CPU stands in for size. The
- * campaign must still be too large for one pass, because a pass is bounded in tasks and not in time.
+ * campaign must still be too large for one pass, which is bounded in tasks and not in time.
  */
 const campaign: Workload = {
   ...cluster,
