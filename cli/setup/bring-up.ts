@@ -78,6 +78,12 @@ export async function bringUp(
     status = await waitForNodes(registry, ids)
     out.line(ids.length === 1 ? `Node ${ids[0]} runs here.` : `Nodes ${ids.join(', ')} run here.`)
     for (const warning of status.placementWarnings) out.line(`Warning: ${warning}.`)
+  } else {
+    // The other warnings about placement will be outdated as soon as this machine runs.
+    const namesakes = status.findings.filter(
+      ({ subject }) => subject === `host/${ownMember(first).host}`,
+    )
+    for (const { message } of namesakes) out.line(`Warning: ${message}.`)
   }
   reportFaultTolerance(out, status, ids)
   const members = status.nodes.map(toMember)
@@ -215,4 +221,5 @@ export async function storeContext(
   rememberMembers(name, { endpoints, cluster: name, members: endpoints, nodeFile })
   if (currentContext !== name)
     note(`"schedctl context use ${name}" makes schedctl use this cluster`)
+  else if (before === undefined) note(`schedctl now uses this cluster, as its new context ${name}`)
 }

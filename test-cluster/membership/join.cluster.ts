@@ -88,8 +88,17 @@ test('one server with backups has no problem, and sizes itself by its setting', 
   await until((problems) => !/WARNING|ERROR/.test(problems))
 
   await b.setUp(`join ${token} --memory 1G`)
-  assert.equal((await b.start().event('starting'))['memoryBytes'], 1 << 30)
+  const second = b.start()
+  assert.equal((await second.event('starting'))['memoryBytes'], 1 << 30)
+  await second.event('ready')
   await until((problems) => problems.includes('not safe yet: it has 2 of the 3'))
+
+  const clone = await machineFor(t, 'a')
+  const namesakes = /nodes 1, 3 share the host name a, .*"schedctl node update 3 --host NAME"/
+  assert.match(await clone.setUp(`join ${await a.token()} --zone other`), namesakes)
+  await until((problems) => namesakes.test(problems))
+  await a.run('node update 3 --host c')
+  await until((problems) => !problems.includes('share the host name'))
 })
 
 test('a cluster is set up with one command on each machine', { timeout: 600_000 }, async (t) => {

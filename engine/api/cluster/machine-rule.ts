@@ -41,7 +41,10 @@ export function listPlacementFindings(
   const findings = listPlacementWarnings(state).map((text, at) =>
     createFinding('PLACEMENT', text, { subject: String(at + 1) }),
   )
-  if (!isBackedUp || countMachines(state) > 1 || state.replicationFactor === 1) return findings
+  const namesakes = findSharedHostNames(state)
+  if (namesakes.length > 0) return [...findings, ...namesakes]
+  // There is no finding with one replica, or on a joining node that has not received the topology.
+  if (!isBackedUp || countMachines(state) > 1 || findings.length === 0) return findings
   // One server with backups is a supported size. A second machine shows that the operator wants
   // redundancy, which two cannot give.
   const text =
@@ -53,6 +56,22 @@ export function listPlacementFindings(
 
 const countMachines = (state: Topology): number =>
   machineCount(state.nodes.filter(({ id }) => isInMetadataGroup(state, id)))
+
+/**
+ * One machine lies in one zone, so nodes of several zones with one host name are probably cloned
+ * machines. Invited nodes count too, so that `schedd join` can warn before its node has started.
+ */
+function findSharedHostNames(state: Topology): Finding[] {
+  if (state.replicationFactor === 1 || countMachines(state) >= safeMachinesMin) return []
+  return [...Map.groupBy(state.nodes, hostOf)].flatMap(([host, nodes]) => {
+    if (new Set(nodes.map(({ zone }) => zone)).size === 1) return []
+    const ids = nodes.map(({ id }) => id)
+    const text =
+      `nodes ${ids.join(', ')} share the host name ${host}, so they count as one machine; if ` +
+      `they are not, name each machine, as in "schedctl node update ${ids[1]} --host NAME"`
+    return createFinding('PLACEMENT', text, { subject: `host/${host}` })
+  })
+}
 
 function listPlacementWarnings(state: Topology): string[] {
   const machines = countMachines(state)
