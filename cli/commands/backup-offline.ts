@@ -62,7 +62,9 @@ export function verifyOffline(
     out.line(`  schedules: ${contents.schedules}`)
     out.line(`  queues:    ${contents.queues}`)
     const { archive } = contents
-    if (archive) out.line(`  archive:   ${archive.entries} entries, until ${archive.completeTime}`)
+    if (archive === undefined) return
+    out.line(`  archive:   ${archive.entries} entries, until ${archive.completeTime}`)
+    out.line('Tasks, schedules and queues are counted as of the backup, without its archive.')
   })
 }
 

@@ -24,10 +24,13 @@ const formatRow = (name: string, text: string): string =>
 export function createRestoreReporter(out: Output, options: RestoreOptions, asks: boolean) {
   return {
     say: (message: string): void => out.note(message),
+    // A line for each shard would split the report on a screen. Logs and scripts still get them.
+    sayDetail: (message: string): void =>
+      process.stderr.isTTY ? out.verbose(message) : out.note(message),
     onPoint: (point: Restored['point']): void => printPoint(out, point, options),
     async onOutlook(outlook: Outlook): Promise<void> {
       printOutlook(out, outlook, options)
-      await reportLostTasks(out, outlook, options.lostTasks)
+      await reportLostTasks(out, outlook, options)
       for (const id of outlook.lackedKeys) {
         out.line(formatRow('warning', `secrets under the key ${id} can not be opened`))
       }
@@ -89,11 +92,16 @@ function printOutlook(out: Output, outlook: Outlook, options: RestoreOptions): v
   out.line(formatRow('', '--stopped-at, so that at-most-once tasks that were due later can run'))
 }
 
-async function reportLostTasks(out: Output, outlook: Outlook, file: string | undefined) {
+async function reportLostTasks(out: Output, outlook: Outlook, options: RestoreOptions) {
+  const { lostTasks: file, cutover } = options
   const { tasks, incompleteFromMs } = outlook.lostTasks
   // An empty list is written too, so that the file is never that of an earlier restore.
   if (file !== undefined) await writeLostTasks(file, tasks)
-  if (tasks.length === 0) return
+  if (tasks.length === 0) {
+    if (file === undefined || cutover !== undefined) return
+    out.line(formatRow('unlisted', `${file} is empty, but tasks may be lost:`))
+    return out.line(formatRow('', 'it cannot list those that never reached the backups'))
+  }
   const started = tasks.filter(({ fate }) => fate === 'started')
   const unsure = tasks.filter(({ fate }) => fate === 'may have started')
   const counts = `${started.length} had started, and ${unsure.length} more may have`

@@ -205,7 +205,8 @@ function assertNoSuccessor(name: string, found: readonly FoundBackup[], toMs = I
     `the newest backup is of the cluster ${other}, but the recovery file is of ${name}`,
     `${other} backed up at ${new Date(completedMs).toISOString()}; one of the two may have been ` +
       'restored from the other',
-    `choose with --from-cluster ${other} or --from-cluster ${name}`,
+    `choose with --from-cluster ${other} or --from-cluster ${name}; after a restore, use the ` +
+      'new recovery file that it wrote',
   )
 }
 

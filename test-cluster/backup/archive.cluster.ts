@@ -205,7 +205,10 @@ test('a restore to a time undoes a bulk delete', async (t) => {
   await client.createTask({ ...task, taskId: 'last' })
   await cluster.process(1).stop()
   const verify = ['backup', 'verify', '-c', cluster.process(1).configPath, ...key.flag]
-  assert.match((await schedctl(t, ...verify)).text, /restores whole[^]*archive: +[1-9]\d* entries/)
+  assert.match(
+    (await schedctl(t, ...verify)).text,
+    /restores whole[^]*archive: +[1-9]\d* entries.*\n.*as of the backup/,
+  )
   const latest = await restore('--paused')
   assert.deepEqual([...(await listAll(latest.reader)).keys()], ['last'])
   await latest.restored.killAll()

@@ -85,6 +85,7 @@ test('a lost cluster comes back on three machines from an encrypted bucket', asy
 
   // The first machine is used again, so its schedctl still has the old cluster's context.
   const printed = await a.setUp(`restore ${file} ${here}`)
+  assert.match(printed, /lost-tasks\.jsonl is empty, but tasks may be lost/)
   const restored = await grow(t, a, findJoinTokens(printed))
   await untilPlaced(a, /^1,1,1$/)
   for (const { cluster, tasks, webhook, backup } of restored.map(configOf)) {
@@ -106,7 +107,10 @@ test('a lost cluster comes back on three machines from an encrypted bucket', asy
     await untilRestorable(a, saveRecoveryFile(t, a), 0)
     await Promise.all(restored.map((machine) => machine.kill()))
     const rehearse = `restore ${file} --dry-run`
-    await assert.rejects(a.run(rehearse), /newest backup is of the cluster prod2/)
+    await assert.rejects(
+      a.run(rehearse),
+      /newest backup is of the cluster prod2.*new recovery file/s,
+    )
     assert.match(await a.run(`${rehearse} --from-cluster prod2`), /of cluster prod2, and/)
     assert.match(await a.run(`${rehearse} --from-cluster prod`), /of cluster prod, and/)
     const byHand = `backup restore --dry-run -c ${join(b.etc, 'schedd.yaml')}`

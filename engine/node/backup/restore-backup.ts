@@ -118,6 +118,8 @@ export interface RestoreRequest extends PointRequest {
   readonly onRows?: (raftGroup: RaftGroupId, rows: readonly Row[]) => void
   /** Receives progress messages. */
   readonly say?: (message: string) => void
+  /** Receives the size of each Raft group's part. It defaults to `say`. */
+  readonly sayDetail?: (message: string) => void
   readonly clock?: Clock
 }
 

@@ -22,6 +22,7 @@ export interface CopyOptions {
   readonly identities?: readonly string[] | undefined
   readonly onRows?: (raftGroup: RaftGroupId, rows: readonly Row[]) => void
   readonly say?: (message: string) => void
+  readonly sayDetail?: (message: string) => void
 }
 
 export class PartCopier {
@@ -36,10 +37,10 @@ export class PartCopier {
   }
 
   async copy(raftGroup: RaftGroupId, splitter?: ShardSplitter): Promise<void> {
-    const { source, manifest, store, identities, onRows, say } = this.#options
+    const { source, manifest, store, identities, onRows, say, sayDetail = say } = this.#options
     const part = manifest.parts[raftGroup]
     if (part === undefined) throw new RestoreError(`the backup has no part of group ${raftGroup}`)
-    say?.(`group ${raftGroup}: ${part.rows} rows, ${part.bytes} bytes`)
+    sayDetail?.(`group ${raftGroup}: ${part.rows} rows, ${part.bytes} bytes`)
     let batch = store.batch()
     // The next batch is filled while this one is written.
     let writing = Promise.resolve()
