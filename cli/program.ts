@@ -66,12 +66,18 @@ function addTimeZones(program: Command): void {
   visit(program)
 }
 
+/** The list of problems says to retry or delete dead letters, whose commands have other names. */
+const synonyms: Readonly<Record<string, string>> = { 'dlq redrive': 'retry', 'dlq purge': 'delete' }
+
 /** Suggests `task explain` for the unknown command `explain`. */
 function suggestSubcommands(program: Command, error: string): string {
   const name = /^error: unknown command '(.+)'/.exec(error)?.[1]
+  if (name === undefined) return ''
   const found = program.commands.flatMap((group) =>
     group.commands
-      .filter((command) => command.name() === name)
+      .filter((command) =>
+        [command.name(), synonyms[`${group.name()} ${command.name()}`]].includes(name),
+      )
       .map((command) => `schedctl ${group.name()} ${command.name()}`),
   )
   return found.length === 0 ? '' : `(try ${found.slice(0, 5).join(', ')})\n`

@@ -45,10 +45,11 @@ export function isByFilter(
     .filter((option) => option.attributeName() in options)
     .map(({ long }) => long)
   if (ids.length === 0 && given.length === 0) {
+    const settled = 'settled' in options ? '; --settled only narrows a selection, so add --all' : ''
     throw new UsageError(
       `no ${noun}s selected`,
       'neither ids nor a filter were given',
-      `give ids or a filter such as --queue mail; --all means every ${noun}`,
+      `give ids or a filter such as --queue mail; --all means every ${noun}${settled}`,
     )
   }
   if (ids.length === 0 || given.length === 0) return ids.length === 0

@@ -83,6 +83,8 @@ describe('wrong arguments', () => {
   const wrong: [string[], RegExp][] = [
     [['tsk'], /Did you mean task/],
     [['explain'], /try schedctl task explain, schedctl schedule explain/],
+    [['dlq', 'retry'], /try schedctl dlq redrive/],
+    [['dlq', 'purge', '--settled'], /--settled only narrows a selection, so add --all/],
     [['task', 'get'], /missing required argument 'id'/],
     [['task', 'get', 'a', '--outptu', 'json'], /unknown option '--outptu'/],
     [['task', 'list', '-o', 'xml'], /"xml" is none of table, wide, json/],

@@ -107,7 +107,10 @@ export const taskKind: MessageKind = defineKind('Task', {
   columns: [
     { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
     { header: 'STATE', cell: (task, show) => state('', nameState(task), show) },
-    { header: 'DUE', cell: (task, show) => describeWait(task) || show.time(task.scheduleTime) },
+    {
+      header: 'DUE',
+      cell: (task, show) => describeWait(task) || show.time(findShownDueTime(task)),
+    },
     { header: 'ATTEMPTS', cell: (task) => text(countShownAttempts(task)) },
     { header: 'QUEUE', cell: (task) => text(task.queue) },
     { header: 'TARGET', cell: formatTarget },
@@ -144,6 +147,10 @@ export const groupKind: MessageKind = {
     ...familyDetails(task, show),
   ],
 }
+
+/** A sleeping job is due when it wakes. Its first due time has passed, and would look overdue. */
+const findShownDueTime = (task: Task) =>
+  (nameState(task) === 'SLEEPING' && task.steps?.sleepEndTime) || task.scheduleTime
 
 const findActiveWait = ({ awaited, started }: Task) =>
   [awaited, started].find((one) => one?.deadlineTime)

@@ -96,6 +96,14 @@ test('what is shown can be selected', async (t) => {
     assert.deepEqual(await list('--state sleeping,failed'), ['dead', 'napping'])
   })
 
+  await t.test('a sleeping job is listed with the time at which it wakes', async () => {
+    const { steps } = (await listByRest('SLEEPING'))[0] ?? {}
+    const { stdout } = await run(
+      'task list --state sleeping --columns due --time-format iso --no-headers',
+    )
+    assert.equal(Date.parse(stdout.trim()), Date.parse(steps?.sleepEndTime ?? ''), stdout)
+  })
+
   await t.test('all counts agree with the list, whether they scan or use counters', async () => {
     const count = (words: string): number =>
       words.split(',').reduce((sum, word) => sum + (shown.get(word)?.length ?? 0), 0)

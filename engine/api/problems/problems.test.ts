@@ -181,7 +181,8 @@ test('a task that waits for a retry is a problem, unless most attempts succeed',
   const p = await ProblemFixture.start(t)
   const failedMs = p.f.cluster.nowMs
   await p.failWith('flaky', 'busy', { outcome: 'FAILED_RETRYABLE' })
-  const { title, error, sinceTime, severity } = await p.get('attempts-failing/default')
+  const { title, error, sinceTime, severity, remedy } = await p.get('attempts-failing/default')
+  assert.match(remedy, /out of attempts\. To list them without sleeping jobs, use --state backoff/)
   assert.deepEqual(
     [title, error, timestampMs(sinceTime), severity],
     [
@@ -195,6 +196,20 @@ test('a task that waits for a retry is a problem, unless most attempts succeed',
     await p.f.addTask(id)
     await p.f.cluster.run(id, 'SUCCEEDED')
   }
+  assert.deepEqual(await p.lines(), [])
+})
+
+test('failures that have ended say that their problem clears by itself', async (t) => {
+  const p = await ProblemFixture.start(t)
+  for (const taskId of 'abcde') {
+    await p.failWith(taskId, 'busy')
+    await p.f.ask('TaskService/DeleteTask', { taskId })
+  }
+  assert.match(
+    (await p.get('attempts-failing/default')).remedy,
+    /last minute, and clears by itself/,
+  )
+  await p.f.cluster.pass(2 * minuteMs)
   assert.deepEqual(await p.lines(), [])
 })
 

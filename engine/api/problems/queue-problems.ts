@@ -75,7 +75,13 @@ export function findFailingAttempts(queue: QueueTotals, { criteria }: ProblemInp
         lately && `${lately}.`,
         sample && `The latest failed at ${sample.target}.`,
       ),
-      remedy: 'Fix the receiver or the handler before the tasks run out of attempts.',
+      remedy: joinSentences(
+        'Fix the receiver or the handler before the tasks run out of attempts.',
+        retrying > 0
+          ? 'To list them without sleeping jobs, use --state backoff.'
+          : blockedHost === '' &&
+              'No task waits for a retry now. This covers the last minute, and clears by itself.',
+      ),
       command: `task list --queue ${id} --state retrying`,
       brief: [
         blockedHost !== '' && `${blockedHost} does not answer`,
