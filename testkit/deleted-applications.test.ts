@@ -154,3 +154,18 @@ test('a forgotten job of the same name is reported in full, and its deletion end
   const { task, warnings } = await enqueue()
   assert.deepEqual([task?.retryPolicy?.waits, warnings], [[], []])
 })
+
+test('the suggested commands name the namespace', async (t) => {
+  const { client, declare } = await open(t)
+  const namespace = 'store'
+  await client.call('CreateNamespace', { namespace: { namespace } })
+  await declare('1', { namespace, jobs: [{ jobId: 'pay' }] })
+  const task = forJob('pay')
+  await client.call('CreateTask', { task: { ...task, namespace } })
+  const schedule = { scheduleId: 'ada', spec: yearly, taskTemplate: task }
+  await client.call('CreateSchedule', { schedule: { ...schedule, namespace } })
+  const { changes } = await client.call('DeleteApplication', { namespace, application: 'shop' })
+  const warnings = changes.flatMap((one) => one.warnings).join()
+  assert.match(warnings, /"schedctl task cancel [^"]* -n store"/)
+  assert.match(warnings, /"schedctl schedule list [^"]* -n store"/)
+})

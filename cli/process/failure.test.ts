@@ -99,3 +99,9 @@ test('a full quota is not answered with the advice to retry', () => {
   assert.match(adviceFor('max_queues'), /raise the quota/)
   assert.match(adviceFor('max_writes_per_second'), /retry in a moment/)
 })
+
+test('an unknown application is looked up in the list of jobs', () => {
+  const more = { tryAgain: 'no', metadata: { kind: 'application' } } as const
+  const error = new SchedulerError('RESOURCE_NOT_FOUND', 'there is none', more)
+  assert.match(explainFailure(error, endpoints).remedy, /schedctl job list/)
+})

@@ -138,6 +138,9 @@ function suggestRemedy(error: SchedulerError, endpoints: readonly string[]): str
   if (code === 'TASK_NOT_COMPLETED' && endedStates.test(metadata['state'] ?? '')) {
     return 'see how it ended with "task get" or "task attempts"'
   }
+  if (code === 'RESOURCE_NOT_FOUND' && metadata['kind'] === 'application') {
+    return 'check the name and the namespace (-n) with "schedctl job list"'
+  }
   if (code === 'OUTCOME_UNKNOWN' || (code === 'CANCELLED' && requestId !== undefined)) {
     return `run it again with --request-id ${requestId}: it will not be done twice`
   }

@@ -8,7 +8,7 @@
 import { listDeclarations } from '#engine/catalog/declaration-record'
 import { applicationLabel, type JobMessage } from '#engine/catalog/job-record'
 import { buildRemovals } from '#engine/catalog/resource-table'
-import { defaultQueue } from '#engine/kernel/default-names'
+import { addNamespaceOption, defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { joinKey } from '#machine'
@@ -159,9 +159,10 @@ function warnOfSchedules(write: JobWrite, users: ApplicationUsers): JobWrite {
   const { job, change } = write
   const count = users.countSchedulesOf(job)
   if (change === undefined || count === 0) return write
+  const list = `schedctl schedule list --filter target=${job.jobId}`
   const warning =
     `is still run by ${formatCount(count, 'schedule')} that the application has not declared; ` +
-    `"schedctl schedule list --filter target=${job.jobId}" lists them`
+    `"${addNamespaceOption(list, job.namespace)}" lists them`
   return { ...write, change: { ...change, warnings: [...change.warnings, warning] } }
 }
 

@@ -5,7 +5,7 @@
 
 import { buildJobKey, jobCodec, type JobMessage } from '#engine/catalog/job-record'
 import { type ResourceChange, resourceLimits } from '#engine/catalog/resource-table'
-import { defaultQueue } from '#engine/kernel/default-names'
+import { addNamespaceOption, defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { computeInputForm, withInputForm } from '#engine/kernel/input-form'
 import type { Violations } from '#engine/kernel/violations'
@@ -272,7 +272,10 @@ export async function planJobRemovals(
     const { waiting = 0, running = 0, lowerBound = false } = totals ?? {}
     const count = Math.max(0, waiting - countSkipped(job)) + running
     const deletesRecord = count === 0 && !lowerBound
-    const cancel = `schedctl task cancel --target ${job.jobId} --queue ${job.queue}`
+    const cancel = addNamespaceOption(
+      `schedctl task cancel --target ${job.jobId} --queue ${job.queue}`,
+      job.namespace,
+    )
     const advice = `they wait for a worker that has this job; "${cancel}" cancels them`
     const amount = lowerBound ? `at least ${count}` : count
     const warnings = count === 0 ? [] : [`${amount} of its tasks have not ended: ${advice}`]

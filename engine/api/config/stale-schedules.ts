@@ -3,6 +3,7 @@
 // does not know which of their fields were meant to differ from the job's.
 
 import type { JobMessage } from '#engine/catalog/job-record'
+import { addNamespaceOption } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { type MessageOutputs, toJson, wholeMessage } from '#proto'
 import type { CallContext, ServiceContext } from '../request/context.ts'
@@ -35,7 +36,10 @@ export async function warnOfStaleSchedules(
     const declared = new Set([job.scheduleId, before.scheduleId].filter(Boolean)).size
     const count = (await countSchedules(context, job, call)) - declared
     if (count <= 0) return []
-    const list = `schedctl schedule list --filter target=${job.jobId}`
+    const list = addNamespaceOption(
+      `schedctl schedule list --filter target=${job.jobId}`,
+      job.namespace,
+    )
     const warning =
       `has new options, but the schedules that were created for it at run time (${count}) keep ` +
       `their old ones until they are created again; "${list}" lists them`
