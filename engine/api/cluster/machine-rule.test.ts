@@ -18,3 +18,9 @@ test('HEALTH-3: one machine is no problem if any of its nodes schedules backups'
   assert.equal(judge(['x', 'x'], [false, false]), 'WARNING')
   assert.equal(judge(['x', 'y'], [true, true]), 'WARNING')
 })
+
+test('a joining node that has no topology yet finds nothing', () => {
+  const topology = { nodes: [], replicationFactor: 0, shards: 0, placement: [] }
+  const reports = new Map([[2, { backup: { isScheduled: true } }]])
+  assert.deepEqual(listPlacementFindings(topology as never, reports as never), [])
+})
