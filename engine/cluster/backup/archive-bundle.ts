@@ -74,7 +74,9 @@ function* splitBySize(files: readonly StoredFile[]): Generator<StoredFile[]> {
 
 /** Node's `buffer` consumer takes twice as long, because it copies the file through a Blob. */
 async function readWhole(store: BackupStore, { folder, name }: SegmentPath): Promise<Buffer> {
-  return Buffer.concat(await Array.fromAsync(store.read(folder, name)))
+  const chunks: Uint8Array[] = []
+  for await (const chunk of store.read(folder, name)) chunks.push(chunk)
+  return Buffer.concat(chunks)
 }
 
 async function readIntact(store: BackupStore, { folder, name }: SegmentPath) {
