@@ -186,6 +186,21 @@ test('a task that is asking does not pass an earlier one of its key whose permit
   })
 })
 
+test('a task that is asking keeps its permit if a later one finds the coordinator away', (t) =>
+  playScene({ ...oneNode, shards: 1 }, async (scene) => {
+    await createQueue(scene, 5)
+    await scene.createTasks('known', 1, webhookTo('host-0'))
+    await scene.pass(0.1)
+    delayAnswers(t, scene, 0.6)
+    await scene.createTasks('ahead', 1, ofCustomer(1))
+    // The first task waits for that answer. The second joins the line, and shares the next report.
+    await scene.createTasks('t', 2, (at) => ({ ...ofCustomer(0), delay: duration(400 + 150 * at) }))
+    await scene.pass(0.1)
+    t.mock.restoreAll()
+    const [first] = await scene.awaitArrivals('t', 2)
+    assert.equal(first?.taskId, 't-0')
+  }))
+
 test('tasks whose permits come late do not ask again', (t) =>
   playScene({ ...oneNode, shards: 1 }, async (scene) => {
     await createQueue(scene, 10)

@@ -171,11 +171,19 @@ export class AskingTasks {
 
   /**
    * An older task of the key may have been refused after this one had asked. It is then in its
-   * line, or has left that with a permit and waits for a slot.
+   * line, or has left that with a permit and waits for a slot. A newer task can be there too, if it
+   * has joined the line while the coordinator was away, and must not take this one's place.
    */
   #hasFallenBehind({ task, scopes }: AskingTask): boolean {
     const { waiting, permits } = this.#options.limits
-    return waiting.hasOlderTask(task) || permits?.held.hasReturnedTask(scopes?.[0] ?? '') === true
+    if (waiting.hasOlderTask(task)) return true
+    for (const key of permits?.held.listReturnedTasks(scopes?.[0] ?? '') ?? []) {
+      const other = this.#options.due().machine.readTask(key)
+      if (other === undefined) continue
+      if ((other.nextAttemptAtMs - task.nextAttemptAtMs || other.number - task.number) < 0)
+        return true
+    }
+    return false
   }
 
   #lacksPermit({ task, scopes, limitsVersion, asOfMs }: AskingTask): boolean {

@@ -15,8 +15,8 @@ export class HeldPermits {
   readonly #planReports: () => void
   /** The unspent permits that have been given to a task, by its key. */
   readonly #byTask = new Map<string, Permit>()
-  /** Counts those of them whose tasks have come from a line, by their narrowest scope. */
-  readonly #returnedCounts = new Map<LimitScope | undefined, number>()
+  /** The keys of those tasks that have come from a line, by their narrowest scope. */
+  readonly #returned = new Map<LimitScope | undefined, Set<string>>()
   /** The permits whose leases are in the log entry in flight. */
   #planned: Permit[] = []
 
@@ -37,7 +37,9 @@ export class HeldPermits {
     permit.key = key
     permit.untilMs = this.#clock.monotonicMs() + permitLimits.validMs
     this.#byTask.set(key, permit)
-    this.#countReturned(permit, 1)
+    if (permit.demand === undefined) return
+    const [scope] = permit.scopes
+    this.#returned.set(scope, (this.#returned.get(scope) ?? new Set<string>()).add(key))
   }
 
   /** Returns whether the task has a valid permit for these scopes (LIMIT-4). */
@@ -54,7 +56,12 @@ export class HeldPermits {
 
   /** Returns whether a task of this scope has left its line with a permit, and has yet to start. */
   hasReturnedTask(scope: LimitScope): boolean {
-    return this.#returnedCounts.has(scope)
+    return this.#returned.has(scope)
+  }
+
+  /** Returns the keys of those tasks. */
+  listReturnedTasks(scope: LimitScope): Iterable<string> {
+    return this.#returned.get(scope) ?? []
   }
 
   /** Spends the task's permit, if it has one, on a lease in the entry that is being planned. */
@@ -94,7 +101,7 @@ export class HeldPermits {
     const reportedCount = links.reduce((sum, { unspentCount }) => sum + unspentCount, 0)
     assert(this.#planned.length === 0, 'DISPATCH-2: a spent permit ends with its entry')
     assert(reportedCount === size, 'DISPATCH-2: each unspent permit is reported')
-    assert(size > 0 || this.#returnedCounts.size === 0, 'DISPATCH-2: only holders of permits count')
+    assert(size > 0 || this.#returned.size === 0, 'DISPATCH-2: only holders of permits count')
     if (!isFull) return
     for (const link of links) link.uses.audit([...this.unspent].filter((one) => one.link === link))
     const offeredCount = [...demands].reduce((sum, { offered }) => sum + offered.length, 0)
@@ -110,13 +117,9 @@ export class HeldPermits {
     permit.link.uses.addPermits('unspent', permit.scopes, -1)
     if (permit.key === undefined) return
     this.#byTask.delete(permit.key)
-    this.#countReturned(permit, -1)
-  }
-
-  #countReturned({ demand, scopes: [scope] }: Permit, change: number): void {
-    if (demand === undefined) return
-    const count = (this.#returnedCounts.get(scope) ?? 0) + change
-    if (count === 0) this.#returnedCounts.delete(scope)
-    else this.#returnedCounts.set(scope, count)
+    const [scope] = permit.scopes
+    const returned = this.#returned.get(scope)
+    returned?.delete(permit.key)
+    if (returned?.size === 0) this.#returned.delete(scope)
   }
 }
