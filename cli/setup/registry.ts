@@ -2,6 +2,7 @@
 // public API and with the root key. To "invite" a node is to register it and get its join token.
 
 import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { setupTools } from '#engine'
 import type { MessageOutputs } from '#proto'
 import { SchedulerClient } from '#sdk'
@@ -25,6 +26,7 @@ export interface Invitation {
 }
 
 const callMs = 20_000
+const pollMs = 200
 
 export const isInvited = ({ state }: Node): boolean => state === 'NODE_STATE_JOINING'
 
@@ -46,13 +48,21 @@ export class Registry implements Disposable {
     return this.#client.call('GetClusterStatus', { omitShards: true }, { deadlineMs })
   }
 
+  /** A node that is itself joining lists no nodes until it has received the topology. */
+  async #listNodes(): Promise<readonly Node[]> {
+    for (const untilMs = performance.now() + callMs; ; await sleep(pollMs)) {
+      const { nodes } = await this.status()
+      if (nodes.length > 0 || performance.now() > untilMs) return nodes
+    }
+  }
+
   /**
    * Registers a new node. If an interrupted run has registered one at this address, its id is
    * reused.
    */
   async invite(place: NodeLocation): Promise<Invitation> {
     const { peer } = place
-    const { nodes } = await this.status()
+    const nodes = await this.#listNodes()
     const earlier = nodes.find(({ peerAddress }) => peerAddress === peer)
     if (earlier !== undefined && !isInvited(earlier)) {
       throw new UsageError(
@@ -90,7 +100,7 @@ export class Registry implements Disposable {
    */
   async assertUniqueHost({ host, peer }: NodeLocation): Promise<void> {
     const addressOf = (address: string): string => setupTools.hostAndPort(address).host
-    const twin = (await this.status()).nodes.find(
+    const twin = (await this.#listNodes()).find(
       (node) => node.host === host && addressOf(node.peerAddress) !== addressOf(peer),
     )
     if (twin === undefined) return

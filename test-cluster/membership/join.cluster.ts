@@ -88,9 +88,7 @@ test('one server with backups has no problem, and sizes itself by its setting', 
   await until((problems) => !/WARNING|ERROR/.test(problems))
 
   await b.setUp(`join ${token} --memory 1G`)
-  const second = b.start()
-  assert.equal((await second.event('starting'))['memoryBytes'], 1 << 30)
-  await second.event('ready')
+  assert.equal((await b.start().event('starting'))['memoryBytes'], 1 << 30)
   await until((problems) => problems.includes('not safe yet: it has 2 of the 3'))
 
   const clone = await machineFor(t, 'a')
