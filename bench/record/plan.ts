@@ -19,18 +19,20 @@ const simulateGrowth = (nodes: number, shards: number): Step =>
       `--nodes ${nodes} --shards ${shards} --rate ${900 * nodes}`,
   )
 
-/** The whole plan must take at most 90 minutes, so only the short comparisons are repeated. */
+/** The whole plan must take at most two hours, so only the headline figures are repeated. */
 export const plan = {
   everyday: { command: 'everyday', passes: 2 },
   steps: { command: 'steps --nodes 1', passes: 1 },
   ingest: { command: `ingest --tasks 100000 ${bullMq}`, passes: 2 },
-  'steady-realistic': { command: `steady ${realistic} --rate 240`, passes: 1 },
-  'steady-plain': { command: 'steady --nodes 1 --rate 1400', passes: 1 },
+  'steady-realistic': { command: `steady ${realistic} --rate 300`, passes: 2 },
+  'steady-plain': { command: 'steady --nodes 1 --rate 1900', passes: 2 },
+  'steady-realistic-3': { command: 'steady --realistic --rate 80', passes: 1 },
+  'steady-plain-3': { command: 'steady --rate 600', passes: 1 },
   sustained: { command: 'sustained --nodes 1 --pending 100000 --minutes 2', passes: 1 },
-  midnight: { command: `midnight ${bullMq}`, passes: 1 },
+  midnight: { command: `midnight ${bullMq}`, passes: 2 },
   'realistic-50': {
     command: `midnight ${realistic} --tasks 50000 --cold --peer bullmq-always`,
-    passes: 1,
+    passes: 2,
   },
   'realistic-200': { command: `midnight ${realistic} --cold`, passes: 1 },
   failover: { command: 'failover --tasks 16000', passes: 1 },
