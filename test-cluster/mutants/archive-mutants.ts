@@ -71,7 +71,7 @@ export const archiveMutants: readonly Mutant[] = [
     id: 'bundle-not-read-back',
     rule: 'ARCHIVE-12',
     file: 'engine/cluster/backup/archive-bundle.ts',
-    find: '!bytes.equals(await buffer(store.read(folder, name)))',
+    find: '!bytes.equals(await readWhole(store, { folder, name }))',
     replace: 'false as boolean',
     effect: 'segments are deleted although their bundle is damaged',
   },
