@@ -1,5 +1,7 @@
 // `schedctl node …`: list, get, add, update, remove, drain, undrain.
 
+import type { MessageOutputs } from '#proto'
+import { isVoter, raftGroupName } from '#proto/findings'
 import { nodeKind, shardKind } from '../views/cluster-kinds.ts'
 import { command, type Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
@@ -126,10 +128,33 @@ export const nodeCommands = [
 /** A drain is harmless, but it usually precedes a stop. */
 async function warnIfUnsafe(session: Session, nodeIds: readonly number[]): Promise<void> {
   const status = await session.call('GetClusterStatus', {}).catch(() => undefined)
-  for (const { blocksRestart, nodeId, check, message } of status ? listFindings(status) : []) {
+  if (status === undefined) return
+  for (const { blocksRestart, nodeId, check, message } of listFindings(status)) {
     if (blocksRestart && !nodeIds.includes(nodeId))
       session.out.note(`warning: a stop may be unsafe (${check}): ${message}`)
   }
+  const obstacle = explainEndlessDrain(status, nodeIds)
+  if (obstacle !== undefined) session.out.note(`warning: ${obstacle}`)
+}
+
+/** A drain waits until its node leads nothing, but a Raft group's only voter has no successor. */
+export function explainEndlessDrain(
+  { nodes, directory, shards }: MessageOutputs['GetClusterStatusResponse'],
+  nodeIds: readonly number[],
+): string | undefined {
+  // The server refuses to drain a sole node, and says why.
+  if (nodes.length === 1) return undefined
+  const groups = directory === null ? shards : [directory, ...shards]
+  const [first, ...rest] = groups.filter(({ replicas }) => {
+    const voters = replicas.filter(isVoter)
+    return voters.length > 0 && voters.every(({ nodeId }) => nodeIds.includes(nodeId))
+  })
+  if (first === undefined) return undefined
+  const names = raftGroupName(first.shardId) + (rest.length > 0 ? ` and ${rest.length} more` : '')
+  return (
+    `the drain cannot finish, because no other node can lead ${names}; end it with ` +
+    '"schedctl node undrain", and add machines or accept that a stop interrupts their work'
+  )
 }
 
 /** Returns the given node id, or the ids of all nodes on `host` that are not being removed. */
