@@ -156,7 +156,10 @@ function findLostMajorities(status: Status, groups: readonly Shard[]): Finding[]
 }
 
 function findUnplacedReplicas({ nodes, shards, replicationFactor: wanted }: Status): Finding[] {
-  const few = nodes.length === 1 ? [] : shards.filter(({ replicas }) => replicas.length < wanted)
+  // One machine holds one replica of each shard, however many nodes it runs. Nodes that share a
+  // host name across zones are probably cloned machines, which are meant to hold more.
+  const machines = new Set(nodes.map(({ nodeId, zone, host }) => `${zone}/${host || nodeId}`))
+  const few = machines.size === 1 ? [] : shards.filter(({ replicas }) => replicas.length < wanted)
   return groupShards(few, ({ replicas }) => String(replicas.length)).map(([count, shardIds]) => {
     const message = `${nameShards(shardIds, 'has', 'have')} ${count} of ${wanted} replicas`
     const lack = `${wanted - Number(count)} replica(s) less than it should`
