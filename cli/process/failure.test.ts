@@ -66,6 +66,11 @@ test('an unknown outcome names the request id for an idempotent retry', () => {
   }
 })
 
+test('a read that no leader has answered needs no request id', () => {
+  const error = new SchedulerError('OUTCOME_UNKNOWN', 'cut', { tryAgain: 'sameRequestId' })
+  assert.match(explainFailure(error, endpoints).remedy, /^retry in a moment/)
+})
+
 test('all wrong fields are named', () => {
   // Reporting one violation at a time would cost the user one run for each mistake.
   const violations = [

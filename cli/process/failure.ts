@@ -141,6 +141,8 @@ function suggestRemedy(error: SchedulerError, endpoints: readonly string[]): str
   if (code === 'RESOURCE_NOT_FOUND' && metadata['kind'] === 'application') {
     return 'check the name and the namespace (-n) with "schedctl job list"'
   }
+  // A read has no request id. It gets this code if its node has lost contact with a shard's leader.
+  if (code === 'OUTCOME_UNKNOWN' && requestId === undefined) return waitForLeader
   if (code === 'OUTCOME_UNKNOWN' || (code === 'CANCELLED' && requestId !== undefined)) {
     return `run it again with --request-id ${requestId}: it will not be done twice`
   }

@@ -135,6 +135,16 @@ test('an unknown outcome stays unknown unless the last error is permanent', () =
   assert.equal(final.cause, notNow)
 })
 
+test('a read that no leader has answered is not called a write', () => {
+  const explain = (requestId: string | undefined): string => {
+    const details = { tryAgain: 'sameRequestId', requestId } as const
+    const error = new SchedulerError('OUTCOME_UNKNOWN', 'node 2 did not answer', details)
+    return finalError(error, error).message
+  }
+  assert.equal(explain(undefined), 'node 2 did not answer')
+  assert.match(explain('r-1'), /^the write was sent, .*: node 2 did not answer$/)
+})
+
 test('a value that cannot be encoded is reported as an invalid argument', () => {
   const details = 'Request message serialization failure: no such enum value: TASK_STATE_FAILD'
   const error = convertCallError({ code: 13, details }, { endpoint: 'a', requestId: 'r' })

@@ -287,12 +287,15 @@ export function finalError(
   maybeDone: SchedulerError | undefined,
 ): SchedulerError {
   if (maybeDone === undefined || last.tryAgain === 'no' || last.code === 'CANCELLED') return last
-  const unknown = `the write was sent, but nobody confirmed it: ${maybeDone.message}`
+  const requestId = last.requestId ?? maybeDone.requestId
+  // Only writes have a request id.
+  const preface = requestId === undefined ? '' : 'the write was sent, but nobody confirmed it: '
+  const unknown = preface + maybeDone.message
   const message = last === maybeDone ? unknown : `${unknown}; then: ${last.message}`
   return new SchedulerError('OUTCOME_UNKNOWN', message, {
     tryAgain: 'sameRequestId',
     metadata: last.metadata,
-    requestId: last.requestId ?? maybeDone.requestId,
+    requestId,
     endpoint: last.endpoint ?? maybeDone.endpoint,
     retryAfterMs: last.retryAfterMs,
     answered: last.answered,
