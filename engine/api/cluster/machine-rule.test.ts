@@ -24,3 +24,10 @@ test('a joining node that has no topology yet finds nothing', () => {
   const reports = new Map([[2, { backup: { isScheduled: true } }]])
   assert.deepEqual(listPlacementFindings(topology as never, reports as never), [])
 })
+
+test('the advice on a shared host name renames a node of another zone', () => {
+  const nodes = ['a', 'a', 'b'].map((zone, at) => ({ id: at + 1, zone, host: 'x' }))
+  const topology = { nodes, replicationFactor: 3, shards: 0, placement: [] }
+  const findings = listPlacementFindings(topology as never, new Map())
+  assert.match(findings.at(-1)?.message ?? '', /nodes 1, 2, 3 share .*node update 3 --host/)
+})

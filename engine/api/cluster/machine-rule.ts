@@ -64,11 +64,13 @@ const countMachines = (state: Topology): number =>
 function findSharedHostNames(state: Topology): Finding[] {
   if (state.replicationFactor === 1 || countMachines(state) >= safeMachinesMin) return []
   return [...Map.groupBy(state.nodes, hostOf)].flatMap(([host, nodes]) => {
-    if (new Set(nodes.map(({ zone }) => zone)).size === 1) return []
+    // Two nodes of one zone may really share a machine, so the example renames one of another zone.
+    const stranger = nodes.find(({ zone }) => zone !== nodes[0]?.zone)
+    if (stranger === undefined) return []
     const ids = nodes.map(({ id }) => id)
     const text =
       `nodes ${ids.join(', ')} share the host name ${host}, so they count as one machine; if ` +
-      `they are not, name each machine, as in "schedctl node update ${ids[1]} --host NAME"`
+      `they are not, name each machine, as in "schedctl node update ${stranger.id} --host NAME"`
     return createFinding('PLACEMENT', text, { subject: `host/${host}` })
   })
 }
