@@ -44,16 +44,26 @@ export class Registry implements Disposable {
     })
   }
 
-  status(deadlineMs = callMs): Promise<Status> {
-    return this.#client.call('GetClusterStatus', { omitShards: true }, { deadlineMs })
+  /**
+   * A node that is itself joining lists no nodes until it has received the topology, so such an
+   * answer is returned only if no better one comes within the deadline.
+   */
+  async status(deadlineMs = callMs): Promise<Status> {
+    const request = { omitShards: true }
+    for (const untilMs = performance.now() + deadlineMs; ; await sleep(pollMs)) {
+      const status = await this.#client.call('GetClusterStatus', request, { deadlineMs })
+      if (status.nodes.length > 0 || performance.now() > untilMs) return status
+    }
   }
 
-  /** A node that is itself joining lists no nodes until it has received the topology. */
   async #listNodes(): Promise<readonly Node[]> {
-    for (const untilMs = performance.now() + callMs; ; await sleep(pollMs)) {
-      const { nodes } = await this.status()
-      if (nodes.length > 0 || performance.now() > untilMs) return nodes
-    }
+    const { nodes } = await this.status()
+    if (nodes.length > 0) return nodes
+    throw new UsageError(
+      'the cluster lists no nodes',
+      'the nodes that answer have not joined it themselves yet',
+      'run this again once "schedctl cluster status" lists them',
+    )
   }
 
   /**
