@@ -80,7 +80,8 @@ export function findFailingAttempts(queue: QueueTotals, { criteria }: ProblemInp
         retrying > 0
           ? 'To list them without sleeping jobs, use --state backoff.'
           : blockedHost === '' &&
-              'No task waits for a retry now. This covers the last minute, and clears by itself.',
+              'No task waits for a retry now. This covers the last minute, and clears by itself ' +
+                'once attempts stop failing.',
       ),
       command: `task list --queue ${id} --state retrying`,
       brief: [
