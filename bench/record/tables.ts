@@ -124,8 +124,10 @@ export const tables: Readonly<Record<string, BuildTable>> = {
   steps,
   steady: tabulate(
     [
-      ['realistic', 'steady-realistic'],
-      ['plain', 'steady-plain'],
+      ['one node, realistic', 'steady-realistic'],
+      ['one node, plain', 'steady-plain'],
+      ['three nodes, realistic', 'steady-realistic-3'],
+      ['three nodes, plain', 'steady-plain-3'],
     ],
     [
       ['webhooks per second', 'capacity'],
