@@ -7,6 +7,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
 import { measureDisk } from '#engine/cluster/metadata/node-status'
 import type { SchedulerClient } from '#sdk'
 import {
@@ -26,11 +27,15 @@ const refusal = /the disk of node 3 is nearly full/
 const patience = { timeoutMs: 150_000, everyMs: 250 }
 const later = { worker: { handler: 'work' }, delayMs: 86_400_000 }
 
+/** This keeps the load at 4 MB a second, which the margin of so small a disk is made for. */
+const batchEveryMs = 100
+
 /** Creates tasks until one is refused, and returns how many were accepted. */
 async function createUntilRefused(client: SchedulerClient): Promise<number> {
   for (let count = 0; ; ) {
     const tasks = Array.from({ length: 20 }, () => ({ ...later, payload: randomBytes(20_000) }))
-    const results = await client.batchCreateTasks(tasks).catch((error: Error) => [{ error }])
+    const created = client.batchCreateTasks(tasks).catch((error: Error) => [{ error }])
+    const [results] = await Promise.all([created, delay(batchEveryMs)])
     const errors = results.flatMap(({ error }) => error ?? [])
     count += results.length - errors.length
     if (errors.length === 0) continue
@@ -107,12 +112,15 @@ async function fillWithTasks(t: TestContext, { cluster, client }: Fixture): Prom
   await node.kill()
   rmSync(join(dataOf(3), 'reserve'), { force: true })
   fillDisk(filler)
+  // The kill may have interrupted the rewriting of a file, but a failed start must leave nothing.
+  const listTemporaryFiles = () => readdirSync(dataOf(3)).filter((name) => name.endsWith('.tmp'))
+  const leftByKill = listTemporaryFiles()
   node.start()
   const waits = await node.event('warning', ({ msg }) => msg === 'waits for disk space')
   const refused = await node.event('refused')
   assert.match(String(refused['error']), /disk is full: free space .*data, node\.dataDirectory/)
   assert.deepEqual(
-    readdirSync(dataOf(3)).filter((name) => name.endsWith('.tmp')),
+    listTemporaryFiles().filter((name) => !leftByKill.includes(name)),
     [],
   )
   assert.equal((await fetch(`http://${cluster.nodes[2]?.admin}/livez`)).status, 200)

@@ -24,6 +24,7 @@ interface Node {
   readonly peers: PeerRegistry
   readonly topology: Pick<Topology, 'placement'>
   readonly withdrawal: { readonly isWithdrawn: boolean }
+  readonly shards: { readonly unflushedBytes: number }
   nodeIds(): readonly NodeId[]
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
@@ -54,7 +55,8 @@ export class DiskSpace {
   }
 
   async check(): Promise<void> {
-    const isFull = await this.#disk?.check(this.isFull).catch(retryAtNextRun)
+    const { unflushedBytes } = this.#node.shards
+    const isFull = await this.#disk?.check(this.isFull, unflushedBytes).catch(retryAtNextRun)
     if (isFull === undefined || isFull === this.isFull) return
     this.isFull = isFull
     const message = isFull
