@@ -147,20 +147,18 @@ for (const [version, retryVerdict] of [
 
 async function overfillWorkQueue(
   t: TestContext,
-  { ports, servers }: NatsCluster,
+  { ports }: NatsCluster,
   retryVerdict: Verdict,
 ): Promise<void> {
   const admin = await connect({ servers: `127.0.0.1:${ports[0]}` })
   t.after(() => admin.close())
   const name = 'orders'
   const limits = { retention: 'workqueue', discard: 'new', max_msgs: 1, num_replicas: 3 } as const
-  // A cluster without a leader leaves requests unanswered.
   const hasty = await jetstreamManager(admin, { checkAPI: false, timeout: 1_000 })
-  await eventually(
-    'the stream exists',
-    () => hasty.streams.add({ name, ...limits }).then(() => true as const, String),
-    { timeoutMs: 120_000 },
-  ).catch((error: Error) => assert.fail([error, ...servers.map((s) => s.printed)].join('\n')))
+  // The cluster leaves a request unanswered while it elects a leader.
+  await eventually('the stream exists', () =>
+    hasty.streams.add({ name, ...limits }).then(() => true as const, String),
+  )
   const { streams } = await jetstreamManager(admin, { timeout: 60_000 })
   const delivery = patientDeliveryTo(t, { kind: 'NATS', ports })
   const send = async (taskId: string, ...allowed: Verdict[]): Promise<true | string> => {

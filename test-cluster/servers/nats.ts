@@ -2,7 +2,10 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { jetstreamManager } from '@nats-io/jetstream'
+import { connect } from '@nats-io/transport-node'
 import { freePorts } from '#engine/kernel/free-ports'
+import { eventually } from '../rig/cluster-fixture.ts'
 import { debianProgram } from './debian-packages.ts'
 import { goProgram } from './go-programs.ts'
 import { serverFolder, ServerProcess } from './server-process.ts'
@@ -34,9 +37,42 @@ export interface NatsCluster {
   stop(): Promise<void>
 }
 
-/** Starts three servers of exactly this version. They may not have elected a leader yet. */
+const clusterStartsMax = 4
+
+/**
+ * Starts three servers of exactly this version, and waits until they can hold a stream together.
+ * On a busy machine, about one in thirty new clusters of NATS 2.10 never gets that far, usually
+ * because its first leader has missed a server. Such a cluster is replaced.
+ */
 export async function startNatsCluster(version: string): Promise<NatsCluster> {
   const file = await goProgram('nats-server', `github.com/nats-io/nats-server/v2@v${version}`)
+  for (let start = 1; ; start += 1) {
+    const cluster = await startThreeServers(file)
+    try {
+      await awaitPlacement(cluster)
+      return cluster
+    } catch (error) {
+      await cluster.stop()
+      if (start < clusterStartsMax) continue
+      throw new Error(cluster.servers.map(({ printed }) => printed).join('\n'), { cause: error })
+    }
+  }
+}
+
+async function awaitPlacement({ ports }: NatsCluster): Promise<void> {
+  const admin = await connect({ servers: `127.0.0.1:${ports[0]}` })
+  // A cluster without a leader leaves requests unanswered.
+  const { streams } = await jetstreamManager(admin, { checkAPI: false, timeout: 1_000 })
+  const addStream = (): Promise<true | string> =>
+    streams.add({ name: 'probe', num_replicas: 3 }).then(() => true, String)
+  try {
+    await eventually('a stream has three replicas', addStream)
+  } finally {
+    await admin.close()
+  }
+}
+
+async function startThreeServers(file: string): Promise<NatsCluster> {
   const ports = [...(await freePorts(6))]
   const routes = ports.splice(3).map((port) => `nats://127.0.0.1:${port}`)
   const servers = ports.map((port, i) => {
