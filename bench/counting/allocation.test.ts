@@ -4,7 +4,7 @@
 // Run: slow, own process
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { startTaskFixture } from '#engine/api/testing/task-fixture'
 import { callerCount, createTasksTogether } from './create-calls.ts'
@@ -46,11 +46,19 @@ const requests = 10
 /** The limit for one call of `createTask`, in the client and the leader together. */
 const callBytesMax = 28_100
 
-test('what a client and a leader allocate for a call of createTask', async (t) => {
+async function measureCallBytes(t: TestContext): Promise<number> {
   const fixture = await startTaskFixture(t)
   for (let i = 0; i < requests / 2; i += 1) await createTasksTogether(fixture)
   const stop = startCounting()
   for (let i = 0; i < requests; i += 1) await createTasksTogether(fixture)
   const bytes = stop() / (requests * callerCount)
+  await fixture.shard.stop()
+  return bytes
+}
+
+test('what a client and a leader allocate for a call of createTask', async (t) => {
+  // The shard's timers allocate while a call waits, so a busy machine can only add to a count.
+  const counts = [await measureCallBytes(t), await measureCallBytes(t), await measureCallBytes(t)]
+  const bytes = Math.min(...counts)
   assert.ok(bytes <= callBytesMax, `${bytes.toFixed(0)} bytes, ${callBytesMax} are allowed`)
 })
