@@ -131,7 +131,11 @@ func (e *Error) accountForEarlierTry(maybeApplied *Error) *Error {
 	}
 	const unconfirmed = "the write was sent, but nobody confirmed it: "
 	final.Code = ErrOutcomeUnknown
-	final.Message = unconfirmed + strings.TrimPrefix(maybeApplied.Message, unconfirmed)
+	final.Message = strings.TrimPrefix(maybeApplied.Message, unconfirmed)
+	// Only writes have a request id.
+	if maybeApplied.RequestID != "" {
+		final.Message = unconfirmed + final.Message
+	}
 	if e.Message != maybeApplied.Message {
 		final.Message += "; then: " + e.Message
 	}
