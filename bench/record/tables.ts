@@ -48,6 +48,16 @@ const peakLines: readonly Line[] = [
   ...costLines,
 ]
 
+/** The plain peak times calls until the postponed work is done, which would flatter their p99. */
+const plainPeakLines: readonly Line[] = [
+  ['webhooks per second', 'drain'],
+  ['p99 delay (s)', 'dispatch delay p99', delayAim],
+  ['p99 of creations (ms)', 'creation p99 during the peak', callAim],
+  ['p99 of cancels (ms)', 'cancel p99 during the peak', callAim],
+  ['median creation, during and after the peak (ms)', 'creation p50'],
+  ...costLines,
+]
+
 function tabulate(columns: readonly Column[], lines: readonly Line[]): BuildTable {
   return (read) => [
     ['', ...columns.map(([heading]) => heading)],
@@ -91,8 +101,8 @@ const headline: BuildTable = (read) => {
       '',
     ],
     atMidnight('p99 delay when 200,000 plain webhooks are due at once (s)', 'dispatch delay p99'),
-    atMidnight('p99 of creations during and after that peak (ms)', 'creation p99'),
-    atMidnight('memory after that peak (MiB)', 'memory'),
+    atMidnight('p99 of creations during that peak (ms)', 'creation p99 during the peak'),
+    atMidnight('memory of all processes after that peak (MiB)', 'memory'),
   ]
 }
 
@@ -154,7 +164,7 @@ export const tables: Readonly<Record<string, BuildTable>> = {
     ],
     [...peakLines, ['connections opened per host', 'connections for each host']],
   ),
-  'plain peak': tabulate(besideBullMq('midnight'), peakLines),
+  'plain peak': tabulate(besideBullMq('midnight'), plainPeakLines),
   'simulated peak': tabulate(
     [['three simulated machines', 'simulated-midnight', 'burst of midnight, 3/16/10']],
     [
