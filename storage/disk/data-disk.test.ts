@@ -64,13 +64,6 @@ test('SPACE-2: the reserve is made when space gets short, and given up for a sta
   assert.deepEqual([await disk.check(false), hasReserve()], [true, false])
 })
 
-test('SPACE-9: changes that wait for a flush count as written', async (t) => {
-  const { disk, leaveFree, hasReserve } = createVolume(t, 100_000)
-  leaveFree(400)
-  assert.deepEqual([await disk.check(false, 300 * mebibyte), hasReserve()], [true, false])
-  assert.deepEqual([await disk.check(true, 100 * mebibyte), hasReserve()], [false, true])
-})
-
 test('a pass frees deleted rows that never reached a table, if it has room', async (t) => {
   const { openStore, measure, leaveFree } = createVolume(t, 100_000)
   const store = await openStore()

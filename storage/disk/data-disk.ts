@@ -2,8 +2,6 @@
 // file. On a volume of its own, a node that has run out of space has nothing else that could be
 // deleted, and tasks can be deleted only while it runs.
 //   SPACE-2. The reserve file holds no data, and grows only into space that the node does not need.
-//   SPACE-9. Changes that wait for a flush count as if they had been written. The flush stores them
-//       a second time, and only then can the Raft log give their space back.
 
 import { appendFile, readdir, rm, stat, statfs, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -54,22 +52,20 @@ export class DataDisk {
 
   /**
    * Returns whether the disk is too full for new work, and builds the reserve step by step. A node
-   * whose disk never gets near its end writes no reserve. `unflushedBytes` is the size of the
-   * changes that so far are only in the Raft log. Their space counts as used (SPACE-9).
+   * whose disk never gets near its end writes no reserve.
    */
-  async check(wasFull: boolean, unflushedBytes = 0): Promise<boolean> {
+  async check(wasFull: boolean): Promise<boolean> {
     const { freeBytes, totalBytes } = await this.readVolume()
     if (freeBytes >= 2 * ampleBytes && this.#mayHaveReserve) await this.#deleteReserve()
     if (freeBytes >= ampleBytes) return false
     const budget = await this.#computeBudget(totalBytes)
     const reservedBytes = await measureFile(this.#reserveFile)
-    const leftBytes = freeBytes - unflushedBytes
-    const unneededBytes = leftBytes - budget.mergeBytes - budget.marginBytes
+    const unneededBytes = freeBytes - budget.mergeBytes - budget.marginBytes
     const growth = Math.min(budget.reserveBytes - reservedBytes, unneededBytes, reserveStepBytes)
     if (growth > 0) await this.#growReserve(growth)
     if (reservedBytes > 2 * budget.reserveBytes)
       await truncate(this.#reserveFile, budget.reserveBytes)
-    return isTooFull(budget, leftBytes + reservedBytes, wasFull)
+    return isTooFull(budget, freeBytes + reservedBytes, wasFull)
   }
 
   /** Returns whether LevelDB could still merge its tables after `bytes` more were written. */

@@ -8,9 +8,8 @@
 //   merge room  takes the output of LevelDB's largest merge
 //   reserve     is a file that the node deletes if it cannot start otherwise (data-disk.ts)
 //
-// The other nodes learn of a shortage within a second, and a task is stored twice for a while. So a
-// producer can overrun the margin with more than half of it in a second. That is 64 MiB, or less on
-// a disk below 1 GiB. The node then stops, and keeps its reserve for the next start.
+// The margin also takes the changes that still wait for a flush, so it must hold about five seconds
+// of writes. A faster producer can overrun it. The node then stops, and its reserve lets it start.
 //
 //   SPACE-1. Each amount has a fixed upper bound. A disk with `ampleBytes` free is never full,
 //       however large it is and however much it holds.

@@ -27,8 +27,8 @@ const refusal = /the disk of node 3 is nearly full/
 const patience = { timeoutMs: 150_000, everyMs: 250 }
 const later = { worker: { handler: 'work' }, delayMs: 86_400_000 }
 
-/** This keeps the load at 4 MB a second, which the margin of so small a disk is made for. */
-const batchEveryMs = 100
+/** This keeps the load at 3 MB a second, which the margin of so small a disk is made for. */
+const batchEveryMs = 130
 
 /** Creates tasks until one is refused, and returns how many were accepted. */
 async function createUntilRefused(client: SchedulerClient): Promise<number> {

@@ -7,8 +7,6 @@ import type { NodeId } from '#base/brand'
 import { PeerRegistry } from '#engine/cluster/peer-registry'
 import type { WirePong } from '#engine/cluster/transport/wire'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
-import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { DataDisk } from '#storage'
 import { DiskSpace, reportValidMs } from './disk-space.ts'
 
 test('SPACE-4: a full peer counts while it runs and holds a shard', () => {
@@ -17,9 +15,8 @@ test('SPACE-4: a full peer counts while it runs and holds a shard', () => {
   const peers = new PeerRegistry(self, 1, clock)
   const topology = { placement: [[self, follower]] }
   const nodeIds = () => [self, follower, spare]
-  const [withdrawal, shards] = [{ isWithdrawn: false }, { unflushedBytes: 0 }]
   const space = new DiskSpace(
-    { self, clock, peers, topology, nodeIds, withdrawal, shards, warn: () => {} },
+    { self, clock, peers, topology, nodeIds, withdrawal: { isWithdrawn: false }, warn: () => {} },
     undefined,
   )
   peers.recordPong(spare, { diskFull: true } as WirePong, clock.monotonicMs())
@@ -28,21 +25,4 @@ test('SPACE-4: a full peer counts while it runs and holds a shard', () => {
   assert.equal(space.findFullNode(), follower)
   clock.pass(reportValidMs)
   assert.equal(space.findFullNode(), undefined)
-})
-
-test('SPACE-9: a node counts the changes that its shards have yet to flush', async (t) => {
-  const clock = new FrozenClock()
-  const self = 1 as NodeId
-  const mebibyte = 2 ** 20
-  const volume = { totalBytes: 100_000 * mebibyte, freeBytes: 400 * mebibyte }
-  const disk = new DataDisk(temporaryDirectory(t), async () => volume)
-  const peers = new PeerRegistry(self, 1, clock)
-  const [withdrawal, shards] = [{ isWithdrawn: false }, { unflushedBytes: 0 }]
-  const node = { self, clock, peers, withdrawal, shards, nodeIds: () => [self], warn: () => {} }
-  const space = new DiskSpace({ ...node, topology: { placement: [[self]] } }, disk)
-  await space.check()
-  assert.equal(space.findFullNode(), undefined)
-  shards.unflushedBytes = 300 * mebibyte
-  await space.check()
-  assert.equal(space.findFullNode(), self)
 })

@@ -24,7 +24,6 @@ interface Node {
   readonly peers: PeerRegistry
   readonly topology: Pick<Topology, 'placement'>
   readonly withdrawal: { readonly isWithdrawn: boolean }
-  readonly shards: { readonly unflushedBytes: number }
   nodeIds(): readonly NodeId[]
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
@@ -55,8 +54,7 @@ export class DiskSpace {
   }
 
   async check(): Promise<void> {
-    const { unflushedBytes } = this.#node.shards
-    const isFull = await this.#disk?.check(this.isFull, unflushedBytes).catch(retryAtNextRun)
+    const isFull = await this.#disk?.check(this.isFull).catch(retryAtNextRun)
     if (isFull === undefined || isFull === this.isFull) return
     this.isFull = isFull
     const message = isFull

@@ -262,11 +262,6 @@ export class ShardSet {
     return [...this.locals.values()].some(({ replica }) => replica.isLoading)
   }
 
-  /** The size of the changed records that the shards have not yet written to the state store. */
-  get unflushedBytes(): number {
-    return this.flushScheduler.unwrittenBytes
-  }
-
   handles(): RaftGroupHandle[] {
     return [...this.shards.values()].map(({ local }) => local.handle)
   }
