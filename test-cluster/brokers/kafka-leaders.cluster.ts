@@ -83,14 +83,13 @@ async function stopLeader(t: TestContext, kafka: Kafka): Promise<void> {
   // The driver waits for the new connections of its retries, however long the broker takes to stop.
   relay.onStep = (step) => (step.isAnswer ? held.push(step) : step.forward())
   const unconfirmed = send('replicated', 'b', 'confirmed')
-  await eventually(
-    'it is stored',
-    async () => (await kafka.read('replicated')).length === 2 || 'not yet',
-  )
+  const showsBoth = async () => (await kafka.read('replicated')).length === 2 || 'not yet'
+  await eventually('it is stored', showsBoth)
   relay.onStep = (step) => step.cut('SILENCE')
   for (const step of held) step.cut('SILENCE')
   await kafka.server.end('SIGTERM')
-  assert.equal((await kafka.read('replicated')).length, 2)
+  // A new leader shows its last record only once the other replica has fetched from it.
+  await eventually('the new leader has it', showsBoth)
   relay.close()
   await unconfirmed
   await send('replicated', 'c', 'confirmed')
