@@ -37,7 +37,12 @@ export {
 } from './state/read-queue.ts'
 export { type RecordFile, recordFile } from './disk/record-file.ts'
 export type { StateCompactor } from './state/state-compactor.ts'
-export { DiskFailure, StateDamageError, StateLockedError } from './disk/state-errors.ts'
+export {
+  DiskFailure,
+  isClosedStore,
+  StateDamageError,
+  StateLockedError,
+} from './disk/state-errors.ts'
 export { type StateBatch, stateLimits } from './state/state-batch.ts'
 export {
   openStateStore,

@@ -137,3 +137,9 @@ function findLockHolder(file: string): number | undefined {
   }
   return undefined
 }
+
+/** Returns whether a read or a write failed because the state store had been closed. */
+export function isClosedStore(error: unknown): boolean {
+  const code = error instanceof Error && 'code' in error ? String(error.code) : ''
+  return /^LEVEL_\w+_NOT_OPEN$/.test(code)
+}

@@ -19,6 +19,7 @@ import {
   type StatusDetail,
   statusDetailsKey,
 } from '#proto'
+import { isClosedStore } from '#storage'
 import { assertDecoded } from './bounded-requests.ts'
 import { readTraceHeaders } from './caller-trace.ts'
 import type { CallContext, Demand, Proof } from './context.ts'
@@ -38,6 +39,9 @@ export type StreamHandler = (
 const errorDomain = 'schedd'
 
 export function toRichStatus(error: unknown): RichStatus {
+  // A call can outlast its node's store. Another node can answer it, but a write may have happened.
+  if (isClosedStore(error))
+    return toRichStatus(new SchedulerError('OUTCOME_UNKNOWN', 'the node stopped during the call'))
   if (!(error instanceof SchedulerError)) {
     const message = error instanceof Error ? error.message : String(error)
     return { code: status.INTERNAL, message: `internal error: ${message}`, details: [] }
@@ -63,8 +67,7 @@ function toServiceError(error: unknown): Partial<ServiceError> {
   const rich = toRichStatus(error)
   const metadata = new Metadata()
   metadata.set(statusDetailsKey, encodeStatus(rich))
-  const code = error instanceof SchedulerError ? errorTable[error.code].grpc : status.INTERNAL
-  return { code, details: rich.message, message: rich.message, metadata }
+  return { code: rich.code, details: rich.message, message: rich.message, metadata }
 }
 
 /** How long a call may take when its client named no deadline. */
