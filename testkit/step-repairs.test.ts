@@ -63,7 +63,8 @@ for (const method of ['RedriveDeadLetters', 'BulkRerunTasks'] as const) {
     const [counts, effects] = await repair(method)
     assert.equal(effects, 'card plain, ship')
     assert.match(counts ?? '', /^1, 1 CALLER_RUNS_AGAIN, [23] CALLER_MOVED_ON$/)
-    const taskId = (await client.getTaskSteps('fallback'))[0]?.taskId ?? ''
+    const steps = await client.getTaskSteps('fallback')
+    const taskId = steps.find(({ name }) => name === 'card')?.taskId ?? ''
     assert.ok((await client.call('GetDeadLetter', { taskId })).deadLetter?.callerMovedOn)
     await client.retryTask(taskId)
     await client.waitTask(taskId)
