@@ -9,7 +9,7 @@
 // engine/shard/codec.
 
 /** This build's level. The first new command, field or rule after a release raises it. */
-export const latestLevel = 15
+export const latestLevel = 16
 /** The level of 0.1.0, which every node has. */
 export const oldestLevel = 6
 
