@@ -5,7 +5,16 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { describe, it } from 'node:test'
-import { type SchedulerClient, Snooze, type WorkerHandler } from '#sdk'
+import {
+  application,
+  batched,
+  dedupe,
+  job,
+  type SchedulerClient,
+  Snooze,
+  type WorkerHandler,
+} from '#sdk'
+import { memoryStore } from '#sdk/receiver'
 import { dayMs, hourMs, startShardedCluster, startMs } from './testing/recorded-cluster.ts'
 
 const hourly = { scheduleId: 'hourly', cron: '0 * * * *', task: { worker: {} } }
@@ -60,7 +69,9 @@ describe('workers of a test cluster', () => {
   it('are told of a timeout, and keep their lease until then', async (t) => {
     const { schedd, client, clock } = await startShardedCluster(t, { attemptWait: '100ms' })
     const [begun, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<unknown>()]
+    const warnings: string[] = []
     await schedd.startWorker({
+      onError: ({ code, message }) => warnings.push(`${code}: ${message}`),
       handlers: {
         run: async (_, { signal }) => {
           begun.resolve()
@@ -70,13 +81,48 @@ describe('workers of a test cluster', () => {
       },
     })
     const limits = { attemptTimeoutMs: 120_000, retry: { maxAttempts: 1 } }
-    await client.createTask({ taskId: 'a', worker: {}, ...limits })
+    await client.createTask({ taskId: 'a', worker: { handler: 'run' }, ...limits })
     await begun.promise
     await clock.advance('1h')
     assert.match(String(await aborted.promise), /took longer than the task allows/)
+    assert.match(warnings.join(), /^HANDLER_TIMED_OUT: task a .* job run may take 120 s.* raise /)
     const [attempt] = await client.listAttempts('a')
     assert.equal(attempt?.outcome, 'TIMED_OUT')
     assert.ok(Number(attempt.endTime) - startMs > 60_000)
+  })
+
+  it('fail a generator function for good, but not one that returns a generator', async (t) => {
+    const { schedd, client, clock } = await startShardedCluster(t)
+    function* plain(): Generator {}
+    async function* streaming(): AsyncGenerator {}
+    const handlers = {
+      plain,
+      bound: streaming.bind(null),
+      deduped: dedupe(streaming, memoryStore()),
+      batched: batched(plain as never, { size: 1, waitMs: 0 }),
+      returning: () => plain(),
+    }
+    await schedd.startWorker({ handlers, onHandlerError() {} })
+    const jobs = [
+      job('single', {
+        run: streaming as unknown as () => undefined,
+        onFailure: plain as () => void,
+      }),
+      job('batch', { batch: { size: 1, wait: 0 }, runBatch: plain as unknown as () => undefined }),
+    ] as const
+    await schedd.work(application({ name: 'shop', jobs }), { onHandlerError() {} })
+    for (const handler of Object.keys(handlers)) await client.createTask({ worker: { handler } })
+    for (const one of jobs) await one.enqueue()
+    await clock.advance('1h')
+    const ends: Record<string, string> = {}
+    for (const { taskId, state, worker } of (await client.listTasks()).tasks) {
+      const attempts = await client.listAttempts(taskId)
+      const isExplained = JSON.stringify(attempts).includes('is a generator function')
+      ends[worker?.handler ?? ''] = `${state} ${attempts.length} ${isExplained}`
+    }
+    const failing = ['plain', 'bound', 'deduped', 'batched', 'single', 'single:failure', 'batch']
+    const failures = Object.fromEntries(failing.map((name) => [name, 'FAILED 1 true']))
+    assert.deepEqual(ends, { ...failures, returning: 'COMPLETED 1 false' })
   })
 
   it('are waited for between their long polls', async (t) => {

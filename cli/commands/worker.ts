@@ -5,6 +5,7 @@ import { list, map, text } from '../views/task-kinds.ts'
 import type { MessageKind } from '../output/output.ts'
 import { parseOptionalDuration } from '../input/times.ts'
 import { parseOptionalInteger } from '../input/values.ts'
+import { UsageError } from '../process/failure.ts'
 
 export const workerCommands = [
   command({
@@ -32,6 +33,7 @@ export const workerCommands = [
       '--command <name=command>': repeatable('allow this command; the payload is its input'),
       '--concurrency <count>': 'commands at the same time (default: 100)',
       '--stop-timeout <duration>': 'how long commands may still run after SIGTERM (default: 30s)',
+      '--idle-timeout <duration>': 'exit with 0 after this long without a task (default: never)',
     },
     examples: [
       'worker exec --crontab jobs.cron',
@@ -43,8 +45,12 @@ export const workerCommands = [
     async run(session, options) {
       const { runExecWorker } = await import('../exec/exec-worker.ts')
       const stopTimeoutMs = parseOptionalDuration(options.stopTimeout, '--stop-timeout') ?? 30_000
+      const idleTimeoutMs = parseOptionalDuration(options.idleTimeout, '--idle-timeout')
+      if (idleTimeoutMs !== undefined && (idleTimeoutMs < 1_000 || idleTimeoutMs > 86_400_000))
+        throw new UsageError('--idle-timeout', 'is out of range', 'give 1s to 24h')
       await runExecWorker(session, {
         ...options,
+        idleTimeoutMs,
         queues: options.queue ?? [options.crontab === undefined ? 'default' : 'crontab'],
         concurrency:
           parseOptionalInteger(options.concurrency, '--concurrency', { min: 1, max: 10_000 }) ??

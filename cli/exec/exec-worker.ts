@@ -19,6 +19,7 @@ export interface ExecOptions extends Allowed {
   readonly queues: readonly string[]
   readonly concurrency: number
   readonly stopTimeoutMs: number
+  readonly idleTimeoutMs: number | undefined
 }
 
 /** The longest time between SIGTERM and SIGKILL. An attempt with a short timeout gets less. */
@@ -46,12 +47,13 @@ export async function runExecWorker(session: Session, options: ExecOptions): Pro
     // late we notice the exit.
     return [name, Object.assign(handler, { throwsIfStopped: true })] as const
   })
-  const { queues, concurrency, stopTimeoutMs } = options
+  const { queues, concurrency, stopTimeoutMs, idleTimeoutMs } = options
   const worker = new Worker({
     client: await session.connect(),
     namespace: session.namespace,
     queues,
     concurrency,
+    ...(idleTimeoutMs !== undefined && { idleTimeoutMs }),
     handlers: Object.fromEntries(handlers),
     onError: (error) => note(`warning: ${error.message}`),
     // The handler above has already printed the failure, and the stack would show only our code.
@@ -67,7 +69,8 @@ export async function runExecWorker(session: Session, options: ExecOptions): Pro
     session.signal.aborted || once(session.signal, 'abort'),
   )
   const started = worker.start().then(() => note(`waiting for tasks in ${queues.join(', ')}`))
-  await Promise.race([interrupted, started.then(() => interrupted)])
+  await Promise.race([interrupted, started.then(() => worker.whenStopped())])
+  if (!session.signal.aborted) return note('stopped: no task has come within --idle-timeout')
   note('stopping: running commands may finish; a later signal kills them')
   await worker.stop({ deadlineMs: stopTimeoutMs, graceMs: 2 * graceMsMax })
 }

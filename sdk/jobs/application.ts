@@ -15,6 +15,7 @@ import { elsewhere, flag, listOf, shape, text, whole } from '../base/shape.ts'
 import { pick, withoutUnset } from '../base/wire-values.ts'
 import type { StopOptions, WorkerSettings } from '../worker/worker-types.ts'
 import { leaseTtlMsDefault, stopMsDefault, Worker } from '../worker/worker.ts'
+import { IdleWatch } from '../worker/idle-watch.ts'
 import { newWorkerId } from '../worker/worker-id.ts'
 import { Outage } from '../worker/worker-outage.ts'
 import { Suspects } from '../worker/worker-suspects.ts'
@@ -90,6 +91,12 @@ export interface WorkSettings extends PoolSettings, Pick<WorkerSettings<object>,
   /** How long stopping waits for running jobs before it aborts them. Defaults to 30 seconds. */
   readonly stopTimeout?: Duration
   /**
+   * Makes the worker stop, and `work()` return, once none of its pools has had a job for this long,
+   * from 1 second to 24 hours. An outage begins that time again. By default the worker keeps
+   * waiting.
+   */
+  readonly idleTimeout?: Duration
+  /**
    * An upper limit for the `wait` of all batch jobs, which is useful in tests. By default there is
    * none.
    */
@@ -127,6 +134,8 @@ export interface RunningApplication extends AsyncDisposable {
   readonly healthPort: number | undefined
   /** Stops taking new jobs, and waits for the running jobs to finish. */
   stop(options?: StopOptions): Promise<void>
+  /** Resolves once the worker has stopped, whether through `stop()` or its `idleTimeout`. */
+  whenStopped(): Promise<void>
 }
 
 interface Launched {
@@ -209,10 +218,10 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   }
 
   /**
-   * Declares the queues and schedules, and runs jobs until SIGTERM or SIGINT. A further signal, at
-   * least two seconds later, ends the process immediately. If a job ignores its abort and is still
-   * running five seconds after this has returned, the process is ended too, unless that job is
-   * never retried.
+   * Declares the queues and schedules, and runs jobs until SIGTERM, SIGINT or the `idleTimeout`. A
+   * further signal, at least two seconds later, ends the process immediately. If a job ignores its
+   * abort and is still running five seconds after this has returned, the process is ended too,
+   * unless that job is never retried.
    */
   async work(...[options]: WorkArguments<Jobs>): Promise<void> {
     const controller = new AbortController()
@@ -221,7 +230,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const unlisten = listenForStop(() => controller.abort())
     try {
       const { running, workers, log } = await this.launch(options ?? {}, signal)
-      await stopRequested
+      await Promise.race([stopRequested, running.whenStopped()])
       await running.stop()
       const { leaseTtl, leaseTtlMs = leaseTtlMsDefault } = options ?? {}
       const ttlMs = optionalMs(leaseTtl, 'leaseTtl') ?? leaseTtlMs
@@ -262,6 +271,10 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const deadlineMs = optionalMs(options.stopTimeout, 'stopTimeout')
     const declarer = await Declarer.of(this.declarable)
     const workers = this.createWorkers(options, declarer.revision, log)
+    stopWhenIdle(workers, options.idleTimeout, (message) => {
+      log('INFO', message)
+      void stop()
+    })
     const listPools = () => workers.map((worker) => worker.health)
     const health = options.health && (await serveHealth(options.health, listPools))
     const stopped = new AbortController()
@@ -297,7 +310,10 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     }
     if (declare) repeat(declareOnce, onFailure, call.signal)
     const healthPort = (health?.address() as AddressInfo | undefined)?.port
-    return { running: { healthPort, stop, [Symbol.asyncDispose]: () => stop() }, workers, log }
+    const whenStopped = (): Promise<void> =>
+      Promise.all(workers.map((worker) => worker.whenStopped())).then(() => stop())
+    const running = { healthPort, stop, whenStopped, [Symbol.asyncDispose]: () => stop() }
+    return { running, workers, log }
   }
 
   /** Creates one worker for each pool. */
@@ -391,6 +407,18 @@ function repeat(
   setTimeout(again, 45_000 + 30_000 * Math.random()).unref()
 }
 
+function stopWhenIdle(
+  workers: readonly Worker[],
+  idleTimeout: Duration | undefined,
+  stop: (message: string) => void,
+): void {
+  const idleMs = optionalMs(idleTimeout, 'idleTimeout')
+  if (idleMs === undefined) return
+  const message = `the worker is stopping, because it has had no job for ${idleMs / 1_000} s`
+  const watch = new IdleWatch('idleTimeout', idleMs, () => stop(message))
+  for (const worker of workers) worker['joinIdleWatch'](watch)
+}
+
 function countRunning(workers: readonly Worker[]): number {
   return workers.reduce((sum, { health }) => sum + health.running, 0)
 }
@@ -428,6 +456,7 @@ const checkWork = shape<WorkOptions>({
   leaseTtl: duration,
   declare: flag,
   stopTimeout: duration,
+  idleTimeout: duration,
   batchWaitMax: duration,
   log: callable,
   workerId: elsewhere,

@@ -5,6 +5,7 @@ import type { StartTimer } from '../base/clock.ts'
 import { OmittedResult } from '../base/handler-result.ts'
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../base/errors.ts'
+import { refuseGenerator } from '../base/generator-functions.ts'
 import type { Assigned, HandlerTraits } from '../worker/worker-attempt.ts'
 import { batched, readBatchOutcomes } from '../worker/worker-batch.ts'
 import { dedupe } from '../worker/worker-dedupe.ts'
@@ -164,6 +165,7 @@ function buildRunner(job: ServedJob): Runner {
     transaction?: unknown,
     assigned?: Assigned,
   ) => {
+    refuseGenerator(run, NonRetryableError, `the job ${name}`)
     const attempt = createAttempt(job, task, plain)
     const step = new StepRunner(job, attempt.context, assigned)
     const context = Object.assign(attempt.context, { transaction, step })
@@ -193,6 +195,7 @@ function buildBatchRunner(job: ServedJob, size: number, waitMs: number): WorkerH
   if (runBatch === undefined) throw createMissingHandlerError(job.name, 'runBatch')
   return batched(
     (batch) => {
+      refuseGenerator(runBatch, NonRetryableError, `the job ${job.name}`)
       const attempts = batch.map(({ task, context }) => createAttempt(job, task, context))
       const items = attempts.map(({ context }) => ({ input: context.task.payload, context }))
       const { context } = attempts[0] as JobAttempt
@@ -247,6 +250,7 @@ async function finishAttempt(
 
 function buildFailureHandler(job: ServedJob, onFailure: FailureHandler<unknown>): WorkerHandler {
   return async (task, plain) => {
+    refuseGenerator(onFailure, NonRetryableError, `onFailure of the job ${job.name}`)
     const failures = await readFailureEvent(job, { client: job.client, task, context: plain })
     const { context, starter } = createAttempt(job, task, plain)
     // A digest has a failure for each event. One that throws must not keep the later ones untold.

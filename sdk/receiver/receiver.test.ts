@@ -271,6 +271,15 @@ test('work that takes too long is told to stop, and tried again', async (t) => {
   assert.deepEqual(await send({ token: 11 }), { status: 200, text: 'second' })
 })
 
+test('a generator function is a failure, since none of its code would run', async (t) => {
+  const told: unknown[] = []
+  const handle = function* (): Generator {} as never
+  const receiver = receiverOf({ handle, onError: (error) => void told.push(error) })
+  const url = await listen(t, createServer(receiver.node))
+  assert.equal((await fetch(url, signed({}))).status, 500)
+  assert.match(told.join(), /is a generator function/)
+})
+
 test('requests beyond the concurrency limit are told to retry later', async (t) => {
   const begun = Promise.withResolvers<void>()
   const end = Promise.withResolvers<undefined>()

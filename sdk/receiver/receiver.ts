@@ -3,6 +3,7 @@
 //   RECEIVER-6. If the sender disconnects, the work continues; the next attempt gets its result.
 
 import { guardCallback } from '../base/callbacks.ts'
+import { refuseGenerator } from '../base/generator-functions.ts'
 import { logError } from '../base/process-log.ts'
 import { inProcessSpan, type Processing } from '../base/tracing.ts'
 import {
@@ -121,6 +122,7 @@ async function handleOnce<Context>(
   const { scope = '', store, workMsMax, waitMsMax, onError = logTaskError } = settings
   const report = guardCallback('onError', onError)
   const work = async (context: Context, signal: AbortSignal): Promise<Done> => {
+    refuseGenerator(settings.handle, TypeError)
     const delivery = parseDelivery(received, signal)
     const returned: unknown = await inProcessSpan(
       () => describeProcessSpan(delivery),

@@ -14,6 +14,7 @@ export class ScriptedStream {
   /** Whether the node responds to keepalives and reports. */
   isResponding = true
   unrenewedShards: number[] = []
+  mayMissTasks = false
   /** The error with which the next report is rejected, if any. */
   refusal: object | null = null
   private readonly call: ServerDuplexStream<Request, object>
@@ -39,6 +40,7 @@ export class ScriptedStream {
         keepaliveResult: {
           ...keepalive,
           unrenewedShards: this.unrenewedShards,
+          mayMissTasks: this.mayMissTasks,
           leaseTtl: wireMs(this.ttlMs),
         },
       })

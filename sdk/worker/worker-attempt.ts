@@ -7,6 +7,7 @@ import { readProperty, toTestable } from '../base/thrown-values.ts'
 import { inProcessSpan, type Processing } from '../base/tracing.ts'
 import { msOf } from '../base/wire-values.ts'
 import { taskOf } from '../generated/from-wire.ts'
+import { refuseGenerator } from '../base/generator-functions.ts'
 import type { LeaseDeadline } from './lease-deadline.ts'
 import {
   type AbortCause,
@@ -142,6 +143,15 @@ export class WorkerAttempt {
     return msOf(this.assignment.task?.attemptTimeout) ?? Infinity
   }
 
+  /** Names the job, its timeout and the option that raises it, for a warning. */
+  describeTimeout(): string {
+    const name = this.assignment.task?.target?.worker?.handler
+    return (
+      `${name ? `The job ${name}` : 'The task'} may take ${this.timeoutMs / 1_000} s: if it ` +
+      "needs longer, raise the job's timeout option, or a plain task's attemptTimeoutMs"
+    )
+  }
+
   get isLast(): boolean {
     return this.assignment.lastAttempt
   }
@@ -179,6 +189,7 @@ export class WorkerAttempt {
     this.onOverdue = report.overdue
     try {
       const handler = findHandler(handlers, this.assignment.task?.target?.worker?.handler ?? '')
+      refuseGenerator(handler, NonRetryableError)
       const task = toWorkerTask(this.assignment, handler)
       const context = this.createContext(report.progress)
       const result = await inProcessSpan(

@@ -5,8 +5,9 @@ import { monotonicMs } from '../base/clock.ts'
 import { invalidArgument } from '../base/errors.ts'
 import { elsewhere, shape, whole } from '../base/shape.ts'
 import { asError } from '../base/thrown-values.ts'
+import { refuseGenerator } from '../base/generator-functions.ts'
 import type { HandlerTraits } from './worker-attempt.ts'
-import { InvalidResult } from './worker-outcomes.ts'
+import { InvalidResult, NonRetryableError } from './worker-outcomes.ts'
 import { findWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
@@ -95,6 +96,7 @@ async function runBatch<Payload>(
   batch: readonly Waiting<Payload>[],
 ): Promise<void> {
   try {
+    refuseGenerator(handler, NonRetryableError)
     const returned = await handler(batch.map(({ task, context }) => ({ task, context })))
     const outcomes = readBatchOutcomes(returned, batch.length)
     // One item's signal may have made the handler return early for all of them (CLIENT-25).

@@ -9,7 +9,8 @@ import {
 } from '../base/handler-result.ts'
 import { runOnce, type RunOptions } from '../receiver/run-once.ts'
 import type { DedupeStore, Done, Result as Outcome } from '../receiver/store.ts'
-import { RetryAfter } from './worker-outcomes.ts'
+import { refuseGenerator } from '../base/generator-functions.ts'
+import { NonRetryableError, RetryAfter } from './worker-outcomes.ts'
 import { findWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
@@ -51,6 +52,7 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
 ): WorkerHandler<Payload, Result> {
   const { scope = '', workMsMax = workMsDefault, waitMsMax = waitMsDefault } = options
   return async (task, context) => {
+    refuseGenerator(handler, NonRetryableError)
     const { fencingToken: token, signal, attemptNumber } = context
     // The creation time distinguishes tasks that reuse an id. It is ignored for schedule runs:
     // their id contains their time, and a run that is recreated after a restore is still the same

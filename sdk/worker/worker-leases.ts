@@ -97,6 +97,11 @@ export class WorkerLeases {
     const attempt = this.#worker.attempts.get(`${taskId} ${leaseToken}`)
     if (attempt === undefined) return
     const cause = shortName('REVOCATION_REASON_', reason)
+    // Without this warning, nobody would hear of a handler that ignores its signal and succeeds.
+    if (cause === 'TIMED_OUT' && !attempt.isAborted) {
+      const message = `task ${taskId} has outlasted its timeout. ${attempt.describeTimeout()}`
+      this.#worker.reportProblem('HANDLER_TIMED_OUT', message)
+    }
     // These causes only ask the handler to finish, and the lease stays valid.
     const isHeld = cause === 'REPLACED' || (cause === 'TIMED_OUT' && attempt.mayOverrun)
     if (cause === 'CANCELLED' || cause === 'TERMINATED') attempt.isCancelled = true

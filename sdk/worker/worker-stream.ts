@@ -37,6 +37,8 @@ export interface StreamEvents {
    * It returns false if a lease was left out that another node might still save.
    */
   readonly onRenewed: (sentMs: number, ttlMs: number, unrenewedShards: number[]) => boolean
+  /** Called when the node says that it does not reach all shards. */
+  readonly onShardsMissing: () => void
   readonly onInquiry: (inquiry: Inquiry) => void
   /** Called when a keepalive is late by more than half the lease time, `ttlMs`. */
   readonly onStall: (lateMs: number, ttlMs: number) => void
@@ -176,6 +178,7 @@ export class WorkerStream {
     sequence,
     leaseTtl,
     unrenewedShards,
+    mayMissTasks,
   }: MessageOutputs['WorkerKeepaliveResult']): void {
     const sentMs = this.sentMs.get(sequence)
     if (sentMs === undefined) return
@@ -185,6 +188,7 @@ export class WorkerStream {
       if (earlierMs < sentMs - ttlMs) this.sentMs.delete(earlier)
     }
     if (this.events.onRenewed(sentMs, ttlMs, unrenewedShards)) this.silence.refresh()
+    if (mayMissTasks) this.events.onShardsMissing()
     if (this.barrier === undefined || Number(sequence) < this.barrier.sequence) return
     this.barrier.pass()
     this.barrier = undefined

@@ -133,13 +133,19 @@ export interface WorkerSettings<Payloads extends object> {
    * seconds to 10 minutes. Defaults to 15,000.
    */
   readonly leaseTtlMs?: number
+  /**
+   * Makes the worker stop once it has had no task for this long, from 1 second to 24 hours. An
+   * outage begins that time again. `whenStopped()` tells you of the stop. By default the worker
+   * keeps waiting.
+   */
+  readonly idleTimeoutMs?: number
   /** Labels that are shown in the list of workers, and by which that list can be filtered. */
   readonly labels?: Readonly<Record<string, string>>
   /**
    * Called for errors outside handlers, such as a lost connection or a result that came too late.
    * The worker keeps running. An outage is reported once, and again only if its cause changes. By
-   * default a plain worker logs only what affects a task, such as a lost lease, a blocked event
-   * loop or a handler that ignores its signal. An application logs all errors.
+   * default a plain worker logs only what affects a task, such as a lost lease, a timeout, a
+   * blocked event loop or a handler that ignores its signal. An application logs all errors.
    */
   readonly onError?: (error: SchedulerError) => void
   /**

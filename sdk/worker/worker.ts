@@ -26,6 +26,7 @@ import {
   type Reporting,
   WorkerAttempt,
 } from './worker-attempt.ts'
+import { IdleWatch } from './idle-watch.ts'
 import { newWorkerId } from './worker-id.ts'
 import { Outage } from './worker-outage.ts'
 import { AttemptAborted, buildAbandonedOutcome } from './worker-outcomes.ts'
@@ -62,6 +63,7 @@ const checkNames = shape<Record<keyof WorkerOptions | keyof SecurityOptions, unk
   queues: elsewhere,
   concurrency: elsewhere,
   leaseTtlMs: elsewhere,
+  idleTimeoutMs: elsewhere,
   workerId: elsewhere,
   namespace: elsewhere,
   labels: elsewhere,
@@ -135,7 +137,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private starting: Promise<void> | undefined
   /** Settles the promise that `start` returned. */
   private started: { resolve: () => void; reject: (error: Error) => void } | undefined
-  private idle: (() => void) | undefined
+  private onDrained: (() => void) | undefined
+  private idleWatch: IdleWatch | undefined
+  private markStopped = (): void => {}
+  private readonly stopped = new Promise<void>((resolve) => (this.markStopped = resolve))
 
   constructor(options: WorkerOptions<Payloads>) {
     checkNames(options, '')
@@ -151,6 +156,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       const why = `of ${concurrency} leaves no room for a batch of ${name}`
       throw invalidArgument('concurrency', `${why}: give at least ${batch.size}`)
     }
+    if (options.idleTimeoutMs !== undefined)
+      this.joinIdleWatch(
+        new IdleWatch('idleTimeoutMs', options.idleTimeoutMs, () => void this.stop()),
+      )
     setMaxListeners(0, this.shutdown.signal)
     this.options = options
     this.onError = options.onError && guardCallback('onError', options.onError.bind(options))
@@ -191,6 +200,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     return this.stopping
   }
 
+  /** Resolves once the worker has stopped, whether through `stop()` or its `idleTimeoutMs`. */
+  whenStopped(): Promise<void> {
+    return this.stopped
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop()
   }
@@ -210,6 +224,16 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   private countOverdue(): number {
     return [...this.attempts.values()].filter(({ isOverdue }) => isOverdue).length
+  }
+
+  /** An application calls this too, with one watch for all its pools. */
+  private joinIdleWatch(watch: IdleWatch): void {
+    this.idleWatch = watch
+    const isWaiting = (): boolean => this.state === 'running' && Number.isFinite(this.welcomedMs)
+    watch.add({
+      isEmpty: () => isWaiting() && this.attempts.size === 0,
+      ping: () => this.stream?.caughtUp(),
+    })
   }
 
   // ---- connecting
@@ -241,6 +265,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       },
       overdueCount: () => this.countOverdue(),
       onRenewed: (sentMs, ttlMs, unrenewed) => this.leases.handleRenewal(sentMs, ttlMs, unrenewed),
+      onShardsMissing: () => this.idleWatch?.restart(),
       onInquiry: (inquiry) => this.leases.answerInquiry(inquiry),
       onStall: (lateMs, ttlMs) => this.leases.reportStall(lateMs, ttlMs),
       onAssignment: (assignment) => this.handleAssignment(assignment),
@@ -277,6 +302,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.welcomedMs = monotonicMs()
     this.wasWelcomed = true
     this.outage.end()
+    this.idleWatch?.restart()
     this.started?.resolve()
     for (const { taskId, leaseToken } of lost) {
       const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
@@ -389,18 +415,21 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.giveCredit()
   }
 
-  private reportOverdueHandler({ taskId }: WorkerAttempt, reason: AttemptAborted): void {
+  private reportOverdueHandler(attempt: WorkerAttempt, reason: AttemptAborted): void {
+    const orRaise = reason.cause === 'TIMED_OUT' ? `. ${attempt.describeTimeout()}` : ''
     const message =
-      `the handler of task ${taskId} still runs ${overdueAfterMs / 1_000} s after it was told to ` +
-      `stop (${reason.message}), and takes up one of ${this.concurrency} slots until it ends: ` +
-      'pass its signal on to whatever it waits for'
+      `the handler of task ${attempt.taskId} still runs ${overdueAfterMs / 1_000} s after it was ` +
+      `told to stop (${reason.message}), and takes up one of ${this.concurrency} slots until it ` +
+      `ends: pass its signal on to whatever it waits for${orRaise}`
     this.reportProblem('HANDLER_OVERDUE', message, reason)
   }
 
   private forget(attempt: WorkerAttempt): void {
     this.attempts.delete(attempt.name)
     this.makeRoom(attempt)
-    if (this.attempts.size === 0) this.idle?.()
+    if (this.attempts.size > 0) return
+    this.onDrained?.()
+    this.idleWatch?.restart()
   }
 
   private makeRoom(attempt: WorkerAttempt): void {
@@ -421,11 +450,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.shutdown.abort(new AttemptAborted('WORKER_STOPPED'))
     for (const { batch } of Object.values(this.options.handlers as Handlers)) batch?.flush()
     // Assignments that were in transit arrive before `caughtUp` resolves, and are released.
-    const isIdle = async (): Promise<void> => {
+    const awaitDrained = async (): Promise<void> => {
       await this.stream?.caughtUp()
-      if (this.attempts.size > 0) await new Promise<void>((resolve) => (this.idle = resolve))
+      if (this.attempts.size > 0) await new Promise<void>((resolve) => (this.onDrained = resolve))
     }
-    const ended = isIdle()
+    const ended = awaitDrained()
     if (!(await isInTime(ended, deadlineMs))) {
       for (const attempt of this.attempts.values()) attempt.abort('WORKER_STOPPED')
       if (!(await isInTime(ended, graceMs))) {
@@ -457,6 +486,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.leases.close()
     this.stream?.close()
     if (this.options.client === undefined) this.cluster.close()
+    this.markStopped()
   }
 }
 

@@ -271,6 +271,11 @@ export class WorkerGateway {
     })
   }
 
+  /** Whether due tasks may be out of this node's reach. Workers do not count that time as idle. */
+  mayMissTasks(): boolean {
+    return this.options.isCutOff?.() === true || this.allLinks().some((link) => !link.isAnswering)
+  }
+
   /**
    * An idle worker would never notice that its node is cut off, since its keepalives need no shard.
    * Workers are still admitted for a moment: if the other nodes are dead, they have nowhere better

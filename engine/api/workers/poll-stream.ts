@@ -197,8 +197,10 @@ export class PollStream {
       if (next !== undefined && !this.isOver) this.keepalive(worker, next)
     }
     const leaseTtl = toDuration(worker.info.ttlMs)
-    const answer = (unrenewedShards: number[]): void =>
-      this.send({ keepaliveResult: { sequence, leaseTtl, unrenewedShards } })
+    const answer = (unrenewedShards: number[]): void => {
+      const mayMissTasks = this.gateway.mayMissTasks()
+      this.send({ keepaliveResult: { sequence, leaseTtl, unrenewedShards, mayMissTasks } })
+    }
     this.gateway.sessions.renew(worker, answer).then(done, done)
   }
 

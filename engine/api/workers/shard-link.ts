@@ -94,6 +94,8 @@ export class ShardLink {
   readonly keptOffers: Set<string> = new Set()
   /** Why the shard could not be reached. Its next announcement clears this. */
   failure: unknown
+  /** Whether the shard answers the polls. Unlike `failure`, it also covers the first poll. */
+  isAnswering = false
   /** Resolves once the dispatcher has handed out the tasks of the last lease call. */
   grantsDelivered: Promise<void> = Promise.resolve()
   private readonly options: ShardLinkOptions
@@ -159,6 +161,7 @@ export class ShardLink {
   /** Withdraws the shard's offers, so that no worker waits for it, until it answers a poll. */
   private fail(error: unknown): void {
     this.failure = error
+    this.isAnswering = false
     this.offers.keepOnly(() => false)
     this.restart(linkLimits.retryDelayMs)
   }
@@ -173,6 +176,7 @@ export class ShardLink {
       this.offers.keepOnly((name) => interests.has(name))
       if (interests.size === 0) {
         this.failure = undefined
+        this.isAnswering = false
         return
       }
       const [leases, waitMs] = [this.options.leases(), linkLimits.pollMs]
@@ -210,6 +214,7 @@ export class ShardLink {
       )
     if (waiting.length > 0 || this.keptOffers.size > 0) this.options.onWork()
     this.failure = undefined
+    this.isAnswering = true
     this.keptOffers.clear()
   }
 

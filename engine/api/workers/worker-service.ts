@@ -52,6 +52,7 @@ export const workerMethods: Methods<'WorkerService', WorkerContext> = {
 
   LeaseTasks: async ({ gateway }, request, call) => ({
     assignments: await leaseTasks(gateway, request, call),
+    mayMissTasks: gateway.mayMissTasks(),
     warnings: warnOfMissingQueues(
       gateway.options.view,
       request.namespace || defaultNamespace,
