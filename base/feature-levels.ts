@@ -148,6 +148,8 @@ export const rulesSince = {
   failedCallsAreCaught: 15,
   /** A redrive does not repeat a step whose result could not be stored (STEP-13). */
   unstorableStepsStayDone: 15,
+  /** A dead letter accepts the signal of the wait whose timeout has ended it (SIGNAL-4). */
+  lateSignalsRepair: 16,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -246,6 +248,10 @@ export const shardsSince = {
   stepSequences: 15,
   /** Jobs wait for signals, and filters select those that do (SIGNAL-1). */
   signals: 15,
+  /** Explanations offer a dead letter's repair by a late signal (SIGNAL-4). */
+  lateSignals: 16,
+  /** A wait for a signal can last until a given time. */
+  signalDeadlines: 16,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -542,7 +542,9 @@ export class SchedulerClient {
 
 /**
  * What has become of a signal. It is `REPEATED` if the job already has one of its name, and
- * `TOO_LATE` if the wait has timed out or the job has ended. Neither changes the job.
+ * `TOO_LATE` if the wait has timed out or the job has ended. Neither changes the job. A job that
+ * has died of the timeout may still accept it. The warning `REDRIVE_NEEDED` then comes with
+ * `DELIVERED`.
  */
 export type SignalOutcome = 'DELIVERED' | 'REPEATED' | 'TOO_LATE'
 

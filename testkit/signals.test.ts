@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
-import { application, type Job, job, NonRetryableError } from '#sdk'
+import { application, chain, type Job, job, NonRetryableError } from '#sdk'
 import { dayMs, startMs, startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const schema = z.object({ by: z.string() })
@@ -93,6 +93,55 @@ test('an operator finds a waiting job, and running it by hand does not end its w
   assert.equal(clock.now().getTime(), startMs + 3 * dayMs)
   assert.equal(await handle.result(), 'nobody')
   await assert.rejects(clock.advanceToTimeout(handle.id), /waits for no signal/)
+})
+
+test('of the newest waits, the summary and the test kit use the one that ends first', async (t) => {
+  const render = job('render', {
+    async run(_: void, { step }) {
+      await Promise.race([step.waitFor('loser', { timeout: '30m' }), step.sleep('winner', '1m')])
+      const timeouts = { paused: '2d', done: '1h', withdrawn: '30d' } as const
+      const waits = Object.entries(timeouts).map(([name, timeout]) =>
+        step.waitFor(name, { timeout }),
+      )
+      await Promise.race(waits)
+    },
+  })
+  const { clock, client } = await working(t, render)
+  const { id } = await render.enqueue()
+  await clock.advance('1m')
+  assert.equal((await client.getTask(id)).steps?.awaitedSignal, 'done')
+  await clock.advanceToTimeout(id)
+  assert.equal(clock.now().getTime(), startMs + 61 * 60_000)
+})
+
+test('a later time for a waiting job warns, and the present undoes it', async (t) => {
+  const review = defineReview()
+  const { clock, client } = await working(t, review)
+  const handle = await review.enqueue('')
+  const move = async (seconds: number) =>
+    listCodes(await client.call('RescheduleTask', { taskId: handle.id, delay: { seconds } }))
+  await clock.advance('1m')
+  assert.deepEqual(await move(864_000), ['TIMEOUT_STAYS'])
+  const task = { taskId: handle.id, delay: { seconds: 86_400 } }
+  assert.deepEqual(listCodes(await client.call('UpdateTask', { task })), ['TIMEOUT_STAYS'])
+  await handle.signal('approval', ada)
+  assert.deepEqual(await move(0), [])
+  await clock.advance('1s')
+  assert.equal(await handle.result({ timeout: 0 }), 'ada')
+})
+
+test('a signal for a caller or a chain warns if a child waits for it', async (t) => {
+  const review = defineReview()
+  const caller = job('caller', { run: (_: void, { step }) => step.call('ask', review.with('')) })
+  const echo = job('echo', { run: (text: string) => text })
+  const { clock, client } = await working(t, review, caller, echo)
+  const parents = [await caller.enqueue(), await chain(review.with(''), echo).enqueue()]
+  await clock.advance('1m')
+  for (const { id: taskId } of parents) {
+    const send = (name: string) => client.call('SignalTask', { taskId, name, value: '1' })
+    assert.deepEqual(listCodes(await send('approval')), ['SIGNAL_NOT_PASSED_ON'])
+    assert.deepEqual(listCodes(await send('own')), [])
+  }
 })
 
 test('a signal wins a race against a call at once', async (t) => {

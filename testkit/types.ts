@@ -41,7 +41,7 @@ export interface TestClock {
   advanceTo(time: Time): Promise<void>
   /**
    * Runs what is due, and moves the clock to the timeout of the job's newest wait for a signal.
-   * Rejects if the job waits for none.
+   * Of several that began together, it takes the first to end. Rejects if the job waits for none.
    */
   advanceToTimeout(taskId: string, options?: { readonly namespace?: string }): Promise<void>
 }

@@ -652,6 +652,14 @@ export type RefusalCode =
   /** Too many redriven runs of the task's schedule are already waiting for other runs to end. */
   | 'RESOURCE_BUSY'
 
+/** Why a signal is too late. All causes but the first concern a wait that has timed out. */
+export type LateSignalCause =
+  | 'JOB_ENDED'
+  | 'STEP_BEGAN'
+  | 'NOT_DEAD'
+  | 'OTHER_FAILURE'
+  | 'NOT_FINALIZED'
+
 /** Which rule of steps a command would break. */
 export type StepFault =
   | 'AT_MOST_ONCE'
@@ -717,6 +725,8 @@ export type Outcome =
       /** The key of the task that holds the dedupe key, if it is returned instead of a new task. */
       readonly existingTask?: string
       readonly signal?: 'DELIVERED' | 'REPEATED' | 'TOO_LATE'
+      /** Why the signal is too late, or what else its sender has to know. */
+      readonly signalNote?: LateSignalCause | 'NEEDS_REDRIVE' | 'EARLY_FOR_PARENT'
       /** The key of a replaced job whose signals do not pass to its successor. */
       readonly signalledTask?: string
       /** The keys of the future runs that a rewind has taken back, and whose signals are lost. */

@@ -3,7 +3,14 @@
 
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import type { AttemptRecord, Lease, Signal, StepRecord, TaskRecord } from '#machine'
+import {
+  type AttemptRecord,
+  isSeenTimeout,
+  type Lease,
+  type Signal,
+  type StepRecord,
+  type TaskRecord,
+} from '#machine'
 import { stepToWire } from './step-output.ts'
 
 interface OpenStep {
@@ -30,8 +37,7 @@ export function listStepsToWire(task: TaskRecord, isFull: boolean): Output<'JobS
   const steps = [...byName.values()].sort((a, b) => a.startedAtMs - b.startedAtMs)
   const begun = steps.map((step): Output<'JobStep'> => {
     const wire = stepToWire(step, isFull)
-    const hasTimedOut = step.kind === 'SIGNAL' && step.state === 'COMPLETED' && !step.sender
-    if (hasTimedOut) return { ...wire, state: 'STEP_STATE_TIMED_OUT' }
+    if (isSeenTimeout(step)) return { ...wire, state: 'STEP_STATE_TIMED_OUT' }
     const { state, endedAtMs = 0 } = open.get(step.name) ?? {}
     return state ? { ...wire, state: `STEP_STATE_${state}`, endTime: toTimestamp(endedAtMs) } : wire
   })

@@ -11,6 +11,7 @@ export function summarizeSteps(task: TaskRecord): Output<'StepSummary'> | null {
   const callCount = waiting.filter(({ kind }) => kind === 'CALL').length
   const signals = waiting.filter(({ kind }) => kind === 'SIGNAL')
   const newest = waiting.at(-1)
+  const awaited = chooseAwaitedSignal(signals)
   return {
     totalCount: list.length,
     sleepingCount: waiting.length - callCount - signals.length,
@@ -18,9 +19,18 @@ export function summarizeSteps(task: TaskRecord): Output<'StepSummary'> | null {
     lastName: (newest ?? list.at(-1))?.name ?? '',
     sleepEndTime: newest?.kind === 'SLEEP' ? toTimestamp(newest.endedAtMs) : null,
     signalCount: signals.length,
-    awaitedSignal: signals.at(-1)?.name ?? '',
-    signalTimeoutTime: toTimestamp(signals.at(-1)?.endedAtMs ?? 0),
+    awaitedSignal: awaited?.name ?? '',
+    signalTimeoutTime: toTimestamp(awaited?.endedAtMs ?? 0),
   }
+}
+
+/**
+ * Chooses the wait at whose timeout the job will react. Waits that began in one pass usually race
+ * each other, so the first to end counts. One from an earlier pass has usually lost its race.
+ */
+function chooseAwaitedSignal(waits: readonly StepRecord[]): StepRecord | undefined {
+  const newest = waits.filter(({ token }) => token === waits.at(-1)?.token)
+  return newest.reverse().sort((a, b) => a.endedAtMs - b.endedAtMs)[0]
 }
 
 /** Results and logs are protected like payloads, so only the FULL view has them. */

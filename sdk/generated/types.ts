@@ -1901,7 +1901,10 @@ export interface StepSummary {
   readonly sleepEndTime?: Date | undefined
   /** How many of the steps wait for a signal. */
   readonly signalCount?: number
-  /** The name of the newest of those. */
+  /**
+   * The name of the newest of those. If several began in the same pass, it is the one that times
+   * out first.
+   */
   readonly awaitedSignal?: string
   /** When that wait times out. */
   readonly signalTimeoutTime?: Date | undefined

@@ -35,6 +35,7 @@ import { inDisplayZone, verdict } from '../tasks/verdict.ts'
 import { NewTask } from './new-task.ts'
 import { Chain, loadChain } from './task-chain.ts'
 import { Children } from './task-children.ts'
+import { findUsableSignal } from '../tasks/signal-form.ts'
 import { stepTimeline } from '../tasks/steps.ts'
 import { nameTaskState } from '../tasks/words.ts'
 
@@ -95,6 +96,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
       mayChange &&
         h(TaskActions, {
           key: at,
+          usableSignal: findUsableSignal(task, explanations, jobSteps),
           route,
           session,
           task,

@@ -1,11 +1,27 @@
-// The form with which an operator answers a job that waits for a signal.
+// The form with which an operator answers a job that waits for a signal, or has died without it.
 
 import { path, post } from '../api.ts'
 import type { FormProps } from '../form.ts'
-import type { Task } from '../messages.ts'
+import type { Message, Task } from '../messages.ts'
 import { schedctl } from '../schedctl.ts'
 
-export function signalForm({ namespace = '', taskId = '', steps }: Task): Omit<FormProps, 'close'> {
+/** Returns the name of the signal that the job can use, or undefined if it can use none. */
+export function findUsableSignal(
+  { state, endTime, steps }: Task,
+  explanations: readonly Message<'Explanation'>[],
+  jobSteps: readonly Message<'JobStep'>[] = [],
+): string | undefined {
+  if (explanations.some(({ code }) => code === 'ACCEPTS_LATE_SIGNAL')) {
+    const timedOut = jobSteps.filter((step) => step.state === 'STEP_STATE_TIMED_OUT')
+    return timedOut.findLast(({ kind }) => kind === 'STEP_KIND_SIGNAL')?.name ?? ''
+  }
+  return !endTime || state === 'TASK_STATE_FAILED' ? steps?.awaitedSignal : undefined
+}
+
+export function signalForm(
+  { namespace = '', taskId = '' }: Task,
+  awaited: string,
+): Omit<FormProps, 'close'> {
   return {
     title: 'Send signal',
     button: 'Send',
@@ -15,17 +31,20 @@ export function signalForm({ namespace = '', taskId = '', steps }: Task): Omit<F
       {
         name: 'value',
         label: 'Value as JSON',
-        hint: 'true, or {"by": "ada"}',
+        hint: 'what the job expects, such as {"by": "ada"}',
         isLong: true,
         isRequired: true,
       },
     ],
-    initial: { name: steps?.awaitedSignal ?? '' },
+    initial: { name: awaited },
     command: ({ name = '', value }) =>
       schedctl('task signal', [taskId, name], { namespace, value }),
     async send({ name, value }, requestId) {
       const at = path`/v1/namespaces/${namespace}/tasks/${taskId}:signal`
-      const { outcome } = await post<'SignalTaskResponse'>(at, { name, value, requestId })
+      const request = { name, value, requestId }
+      const { outcome, warnings = [] } = await post<'SignalTaskResponse'>(at, request)
+      if (warnings.some(({ code }) => code === 'REDRIVE_NEEDED'))
+        return 'Signal stored. Retry the task to deliver it.'
       if (outcome === 'SIGNAL_OUTCOME_DELIVERED') return 'Signal delivered.'
       throw new Error(
         outcome === 'SIGNAL_OUTCOME_REPEATED'

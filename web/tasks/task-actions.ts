@@ -27,6 +27,7 @@ import { detectContentType } from './work-settings.ts'
 interface ActionsProps extends PageProps {
   readonly task: Task
   readonly repeatWarning: string | undefined
+  readonly usableSignal: string | undefined
   readonly after: () => Promise<void>
   readonly duplicate: () => void
 }
@@ -61,7 +62,7 @@ const pathOf = ({ namespace = '', taskId = '' }: Task): string =>
   path`/v1/namespaces/${namespace}/tasks/${taskId}`
 
 export function TaskActions(props: ActionsProps): ComponentChildren {
-  const { route, session, task, after, duplicate, repeatWarning } = props
+  const { route, session, task, after, duplicate, repeatWarning, usableSignal } = props
   const { namespace, id } = route
   const { queue: queues = [] } = useSuggestions(namespace)
   const [form, setForm] = useState<Omit<FormProps, 'close'>>()
@@ -89,11 +90,11 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
         task.snoozed && task.steps?.sleepingCount ? 'End the sleep' : 'Run now',
         'The task is due now.',
       )
-  const awaitsSignal = Boolean(task.steps?.signalCount) && (!task.endTime || state === 'failed')
+  const awaitsSignal = usableSignal !== undefined
   // Such a job would only replay its steps, and wait again.
   const isRunFutile = awaitsSignal && task.snoozed && !task.steps?.sleepingCount
   return [
-    awaitsSignal && opener('Send signal', () => setForm(signalForm(task))),
+    awaitsSignal && opener('Send signal', () => setForm(signalForm(task, usableSignal))),
     task.endReason === 'END_REASON_WAIT_TIMEOUT' &&
       h(Action, action('retry', 'Wait again', 'The task has a new deadline.')),
     state === 'failed' &&

@@ -20,18 +20,25 @@ interface Verdict {
   readonly reasons: readonly string[]
 }
 
-/** Matches the codes of explanations that say what a retry would do. */
-const repairCodes = /^(?:SUPERSEDED|CALLER_MOVED_ON|MAY_HAVE_COMPENSATED|FAILURE_STAYS)$/
+/** The codes of explanations that say what a retry would do. */
+const repairCodes = new Set([
+  'SUPERSEDED',
+  'CALLER_MOVED_ON',
+  'MAY_HAVE_COMPENSATED',
+  'FAILURE_STAYS',
+  'REDRIVE_NEEDED',
+  'ACCEPTS_LATE_SIGNAL',
+])
 
 export function verdict(
   route: Route,
   task: Task,
   explanations: readonly Explanation[],
 ): ComponentChildren {
-  const others = explanations.filter(({ code = '' }) => !repairCodes.test(code))
+  const others = explanations.filter(({ code = '' }) => !repairCodes.has(code))
   const { tone, headline, reasons } = explainTaskState(task, others)
   const repeats = explanations.filter(
-    ({ code = '' }) => code === 'LATE_SUCCESS' || repairCodes.test(code),
+    ({ code = '' }) => code === 'LATE_SUCCESS' || repairCodes.has(code),
   )
   const lines = [...reasons, ...repeats.map(({ message = '' }) => message)]
     .filter(Boolean)

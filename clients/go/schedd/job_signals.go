@@ -37,6 +37,7 @@ func WaitFor[Value any](ctx context.Context, job *Job, name string, timeout time
 
 // Signal gives a value to the job's [WaitFor] of this name, even if the job has yet to reach that.
 // The value must not be nil. The first signal of a name stays, so it is safe to send one again.
+// A job that has died of the wait's timeout may still accept it, with the warning REDRIVE_NEEDED.
 func (h *JobHandle[Out]) Signal(ctx context.Context, name string, value any) (SignalOutcome, error) {
 	if _, isNone := value.(None); isNone {
 		value = true

@@ -868,7 +868,8 @@ type StepSummary struct {
 	SleepEndTime time.Time
 	// How many of the steps wait for a signal.
 	SignalCount int
-	// The name of the newest of those.
+	// The name of the newest of those. If several began in the same pass, it is the one that times
+	// out first.
 	AwaitedSignal string
 	// When that wait times out.
 	SignalTimeoutTime time.Time
@@ -1995,7 +1996,9 @@ const (
 type SignalOutcome string
 
 const (
-	// The value is stored as the result of the wait, even if the job has yet to reach that.
+	// The value is stored as the result of the wait, even if the job has yet to reach that. A dead
+	// letter gets it after a redrive. That holds after the timeout too, if the handler then threw
+	// an error of its own and began no step.
 	SignalOutcomeDelivered SignalOutcome = "SIGNAL_OUTCOME_DELIVERED"
 	// The job already has a signal of this name, whose value stays.
 	SignalOutcomeRepeated SignalOutcome = "SIGNAL_OUTCOME_REPEATED"

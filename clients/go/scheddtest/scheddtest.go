@@ -163,7 +163,8 @@ func (c *Cluster) AdvanceTo(to time.Time) {
 }
 
 // AdvanceToTimeout runs what is due, and then advances to the timeout of the job's newest wait for a
-// signal. The test fails if the job waits for none.
+// signal. Of several that began together, it takes the first to end. The test fails if the job
+// waits for none.
 func (c *Cluster) AdvanceToTimeout(id string) {
 	c.t.Helper()
 	c.Advance(0)

@@ -1,9 +1,11 @@
-// Implements SignalTask. It is one command and needs no read, since the state machine decides what
-// becomes of the signal.
+// Implements SignalTask. It is one command, and the state machine decides what becomes of the
+// signal. Warnings tell the sender why it is too late, or what else it needs to take effect.
 
 import { defined } from '#base/assert'
+import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { limits, type SignalTask } from '#machine'
+import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import {
   assertFeatureEnabled,
@@ -11,18 +13,30 @@ import {
   buildWriteRequest,
   commandBytes,
   deadlineOf,
+  type Located,
 } from '../request/shard-calls.ts'
 import { toStepError } from '../request/step-refusals.ts'
-import { warnOfReplacedSignals } from './calls/signal-warnings.ts'
+import type { Warning } from '../request/warnings.ts'
+import {
+  warnOfLateSignal,
+  warnOfNeededRedrive,
+  warnOfReplacedSignals,
+  warnOfWaitingChild,
+} from './calls/signal-warnings.ts'
 import { locateTask, requireAccepted, type TaskContext } from './calls/task-calls.ts'
+import { familyPrefix } from './groups/child-id.ts'
 import { checkStepName } from './step-service.ts'
+
+/** The search for a waiting child only serves a warning, so it reads few of a large group. */
+const childrenReadMax = 100
 
 export const signalMethods: Methods<'TaskService', TaskContext> = {
   async SignalTask(context, request, call) {
     assertFeatureEnabled(context, 'signals', 'sending a signal')
     const v = new Violations()
     const { requestHash } = buildCommandGuards(context, v, 'signal', request)
-    const { namespace, shard, key } = locateTask(context, v, request)
+    const job = locateTask(context, v, request)
+    const { namespace, shard, key } = job
     const { name, value } = request
     const result = Buffer.from(value)
     if (result.length > limits.stepResultBytesMax) throw toStepError('RESULTS_TOO_LARGE', key)
@@ -36,12 +50,42 @@ export const signalMethods: Methods<'TaskService', TaskContext> = {
     const bytes = commandBytes + Buffer.byteLength(key + name + sender.actor) + result.length
     const write = buildWriteRequest([command], bytes)
     const { outcomes } = await context.router.call(shard, 'write', write, deadlineOf(context, call))
-    const { signal, signalledTask } = requireAccepted(outcomes[0], key)
+    const { signal, signalledTask, signalNote } = requireAccepted(outcomes[0], key)
+    const warnings = warnOfReplacedSignals('task_id', signalledTask)
+    if (signalNote === 'NEEDS_REDRIVE') warnings.push(warnOfNeededRedrive(key))
+    else if (signalNote === 'EARLY_FOR_PARENT')
+      warnings.push(...(await checkChildren(context, job, name, call)))
+    else if (signalNote !== undefined) warnings.push(warnOfLateSignal(signalNote))
     return {
       outcome: `SIGNAL_OUTCOME_${defined(signal, 'a signal has an outcome')}` as const,
-      warnings: warnOfReplacedSignals('task_id', signalledTask),
+      warnings,
     }
   },
+}
+
+/** Warns if the sender has named a chain, a group or a caller instead of the child that waits. */
+async function checkChildren(
+  context: TaskContext,
+  { namespace, shard, id, key }: Located,
+  awaitedSignal: string,
+  call: CallContext,
+): Promise<Warning[]> {
+  const filter = {
+    parentId: id,
+    includesDescendants: true,
+    idPrefix: familyPrefix(id),
+    awaitedSignal,
+  }
+  const page = { afterId: '', limit: 1, scanMax: childrenReadMax, stale: false }
+  const list = { kind: 'task', namespace, filter, ...page } as const
+  try {
+    const { tasks } = await context.router.call(shard, 'list', list, deadlineOf(context, call))
+    return tasks.map((child) => warnOfWaitingChild(key, child.key))
+  } catch (error) {
+    // The signal is stored, so its sender must not be told that the call has failed.
+    if (error instanceof SchedulerError) return []
+    throw error
+  }
 }
 
 /** A value can never be replaced, so one that no handler could read must not be stored. */

@@ -65,6 +65,7 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
     const { job, token } = parseStepReference(context, v, request)
     const { key } = job
     if (request.signalTimeout) assertFeatureEnabled(context, 'signals', 'signal_timeout')
+    if (request.signalUntil) assertFeatureEnabled(context, 'signalDeadlines', 'signal_until')
     const step = request.uncaught ? undefined : parseStep(v, request, context.clock.wallMs())
     v.check()
     const command: SaveStep | BlameStep = step
@@ -177,19 +178,18 @@ function buildBlankStep(name: string, nowMs: number): StepReport {
 }
 
 function parseStep(v: Violations, request: RequestOf<'SaveStep'>, nowMs: number): StepReport {
-  const { name, result, failure, sleep, sleepUntil, sequence } = request
+  const { name, result, failure, sleep, sleepUntil, signalTimeout, signalUntil, sequence } = request
   const blank = buildBlankStep(name, nowMs)
-  if (sleep || sleepUntil) {
-    const endedAtMs = Math.max(nowMs, timestampMs(sleepUntil) ?? nowMs + (durationMs(sleep) ?? 0))
+  const [length, until] = [sleep ?? signalTimeout, sleepUntil ?? signalUntil]
+  if (length || until) {
+    const endedAtMs = Math.max(nowMs, timestampMs(until) ?? nowMs + (durationMs(length) ?? 0))
+    const kind = sleep || sleepUntil ? 'SLEEP' : 'SIGNAL'
     if (!(endedAtMs <= nowMs + sleepMsMax)) {
-      v.add(sleep ? 'sleep' : 'sleep_until', 'must end within 10 years')
+      if (kind === 'SLEEP') v.add(sleep ? 'sleep' : 'sleep_until', 'must end within 10 years')
+      else if (signalTimeout) v.add('signal_timeout', 'must be at most 10 years')
+      else v.add('signal_until', 'must be within 10 years')
     }
-    return { ...blank, kind: 'SLEEP', state: 'WAITING', endedAtMs }
-  }
-  if (request.signalTimeout) {
-    const timeoutMs = Math.max(0, durationMs(request.signalTimeout) ?? 0)
-    if (!(timeoutMs <= sleepMsMax)) v.add('signal_timeout', 'must be at most 10 years')
-    return { ...blank, kind: 'SIGNAL', state: 'WAITING', endedAtMs: nowMs + timeoutMs }
+    return { ...blank, kind, state: 'WAITING', endedAtMs }
   }
   const runMs = durationMs(request.runTime) ?? 0
   const lines = request.log.slice(-limits.stepLogLinesMax).map((line) => parseLogLine(line, nowMs))

@@ -32,3 +32,9 @@ test('signals wait until the upgrade is finalized, because an older node cannot 
   for (const [method, request] of calls)
     await assert.rejects(rpc(method, request), { code: 'UPGRADE_NOT_FINALIZED' }, method)
 })
+
+test('a wait until a given time needs feature level 16', async (t) => {
+  const { rpc } = await startTaskFixture(t, () => 15)
+  const request = { taskId: 'job', leaseToken: '1', name: 'a', signalUntil: { seconds: 1 } }
+  await assert.rejects(rpc('SaveStep', request), { code: 'UPGRADE_NOT_FINALIZED' })
+})

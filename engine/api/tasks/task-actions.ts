@@ -20,6 +20,7 @@ import {
   buildWriteRequest,
 } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
+import { warnOfHeldSignals } from './calls/signal-warnings.ts'
 import { familyPrefix } from './groups/child-id.ts'
 import { waitersFirst } from './groups/family-order.ts'
 import {
@@ -55,7 +56,10 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
       v.add('schedule_time', 'is required: give schedule_time or delay')
     }
     const fireAtMs = parseDueTime(request, { violations: v, path: '', ...readRequestTime(context) })
-    return buildChangeReply(await submit({ type: 'RescheduleTask', ...base, fireAtMs }))
+    const written = await submit({ type: 'RescheduleTask', ...base, fireAtMs })
+    const field = request.delay === null ? 'schedule_time' : 'delay'
+    const warnings = warnOfHeldSignals(field, written.task, context.clock.wallMs())
+    return { ...buildChangeReply(written), warnings }
   },
 
   async RunTask(context, request, call) {

@@ -41,7 +41,11 @@ import {
   updateTriesMax,
   writeTask,
 } from './calls/task-calls.ts'
-import { warnOfDroppedSignals, warnOfReplacedSignals } from './calls/signal-warnings.ts'
+import {
+  warnOfDroppedSignals,
+  warnOfHeldSignals,
+  warnOfReplacedSignals,
+} from './calls/signal-warnings.ts'
 import {
   assertNotDraining,
   checkReferences,
@@ -225,6 +229,10 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       const { cause, collected } = read.task.extra ?? {}
       warnings.push(...sqsWarnings('task.', spec, (cause ?? collected) !== undefined))
       if (renewsKey) warnings.push(...warnOfDroppedSignals('new_idempotency_key', read.task))
+      if (definition.fireAtMs !== current.fireAtMs) {
+        const moved = { ...read.task, definition }
+        warnings.push(...warnOfHeldSignals('task.schedule_time', moved, context.clock.wallMs()))
+      }
       if (request.validateOnly) return { task: null, inFlightAttempt: null, warnings }
       await context.quotas.admitPayload(namespace, readPayloadLength(spec) - payloadBytes, call)
       const expectedVersion = etag ?? read.task.version

@@ -49,6 +49,8 @@ export interface StepRecord extends StepReport {
   readonly backoff?: Backoff | undefined
   /** A SIGNAL step that is COMPLETED without this has timed out. */
   readonly sender?: SignalSender | undefined
+  /** True if a step may have followed this wait's timeout, so no signal replaces it (SIGNAL-4). */
+  readonly isTimeoutFinal?: boolean | undefined
 }
 
 export interface SignalSender {

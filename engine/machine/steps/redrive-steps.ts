@@ -8,6 +8,7 @@ import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { invalidStepType, noSteps, type StepRecord } from '../records/step-records.ts'
 import { amendSteps, type State } from '../state.ts'
+import { markFinalTimeouts, recountTimeouts } from './late-signals.ts'
 import { listStepsToRedrive, wasCaught } from './step-failures.ts'
 import { replaceStepList } from './step-list.ts'
 import { unmarkUnseen } from './step-order.ts'
@@ -20,7 +21,7 @@ export function redriveSteps(
   redrive: (child: TaskRecord) => void,
 ): void {
   collectEndedCalls(state, task)
-  const before = task.extra?.steps ?? noSteps
+  const before = markFinalTimeouts(state, task, task.extra?.steps ?? noSteps)
   const redriven = new Set(listStepsToRedrive(before))
   const children: TaskRecord[] = []
   const list = before.list.flatMap((step): StepRecord[] => {
@@ -38,7 +39,7 @@ export function redriveSteps(
     isRuleActive(state, 'compensationIsRemembered') &&
     [...redriven].some((step) => wasCaught(before, step))
   const kept = { ...before, uncaught: '', ...(isMarked && { mayHaveCompensated: true }) }
-  amendSteps(state, task, { steps: replaceStepList(kept, list) })
+  amendSteps(state, task, { steps: replaceStepList(kept, recountTimeouts(state, list)) })
   for (const child of children)
     if (child.state === 'FAILED' && isSafeToRepeat(child)) redrive(child)
   // A child may have been redriven by itself, and have completed since.

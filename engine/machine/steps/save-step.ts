@@ -1,7 +1,7 @@
 // Applies the commands with which a running attempt stores its steps.
-//   STEP-1. A completed step never changes once a handler may have seen it, and only the lease in
-//       force continues from a step. A task loses its completed steps only together with its
-//       idempotency key.
+//   STEP-1. A completed step never changes once a handler may have seen it, except for a timeout
+//       that had no consequence (SIGNAL-4). Only the lease in force continues from a step. A task
+//       loses its completed steps only together with its idempotency key.
 //   STEP-2. Each step gets the task's whole timeout, attempts and maximum age. A loop of a thousand
 //       steps would otherwise have to fit into the limits that were meant for one.
 //   STEP-9. A result that arrives after its lease has ended is stored, unless the step has another

@@ -14,6 +14,7 @@ import type { TaskRecord } from '../records/records.ts'
 import { invalidStepType, noSteps, type StepRecord, type Steps } from '../records/step-records.ts'
 import { addExtra, amendSteps, changeTask, type State } from '../state.ts'
 import { dueAtMs, hasEnded, isSuspended } from '../tasks/task-rules.ts'
+import { markFinalTimeouts } from './late-signals.ts'
 import { listBackoffs, resumeBackoffs } from './step-backoffs.ts'
 import {
   copyResult,
@@ -52,7 +53,7 @@ export function computeWakeMs(state: State, task: TaskRecord): number {
 export function resumeSteps(state: State, task: TaskRecord, before: Steps): void {
   const clockMs = presentClockMs(state)
   const due = listWaitingSteps(task).filter((step) => isTimed(step) && step.endedAtMs <= clockMs)
-  const woken = endTimedWaits(state, before, due, clockMs)
+  const woken = endTimedWaits(state, markFinalTimeouts(state, task, before), due, clockMs)
   const steps = placeUnseenSteps(resumeBackoffs(state, task, woken))
   addExtra(task, { steps: { ...steps, hasUnseenEnd: false, uncaught: '' } })
 }

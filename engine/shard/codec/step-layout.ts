@@ -54,7 +54,7 @@ export const signal = recordLayout<Signal>(4, {
   arrivedAtMs: number,
 })
 
-const stepRecord = recordLayout<StepRecord>(17, {
+const stepRecord = recordLayout<StepRecord>(18, {
   ...reportFields,
   token: number,
   attemptCount: number,
@@ -63,6 +63,7 @@ const stepRecord = recordLayout<StepRecord>(17, {
   sequence,
   backoff: optional(backoff, { since: 15 }),
   sender: optional(signalSender, { since: 15 }),
+  isTimeoutFinal: optional(flag, { since: 16, none: 0 }),
 })
 
 export const steps = recordLayout<Steps>(7, {

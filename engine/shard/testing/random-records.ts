@@ -446,6 +446,7 @@ const taskExtra = complete<TaskExtra>({
           stepCountAtChange: natural,
           isUnseen: maybe(yes),
           sender: maybe(sender),
+          isTimeoutFinal: maybe(yes),
           backoff: maybe(
             complete({ untilMs: natural, attemptCount: natural, agesFromMs: natural }),
           ),

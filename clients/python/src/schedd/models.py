@@ -618,7 +618,8 @@ class StepSummary:
     signal_count: int = 0
     """How many of the steps wait for a signal."""
     awaited_signal: str = ""
-    """The name of the newest of those."""
+    """The name of the newest of those. If several began in the same pass, it is the one that times
+    out first."""
     signal_timeout_time: Optional[datetime] = None
     """When that wait times out."""
 

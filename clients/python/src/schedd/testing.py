@@ -97,7 +97,10 @@ class TestCluster:
         self._move_clock({"time": _format_time(time, "time")})
 
     def advance_to_timeout(self, task_id: str) -> None:
-        """Runs what is due, and advances to the timeout of the job's newest wait for a signal."""
+        """Runs what is due, and advances to the timeout of the job's newest wait for a signal.
+
+        Of several waits that began together, it takes the first to end.
+        """
         __tracebackhide__ = True
         self.advance()
         task = self.client.tasks.get(task_id)

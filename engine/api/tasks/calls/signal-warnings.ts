@@ -1,7 +1,15 @@
-// Warns the callers whose request makes a job start afresh, without the signals that it had got.
+// Warns the callers whose signal will not have its effect, and those whose request drops a job's
+// signals or holds them back.
 
 import type { Warning } from '#engine/api/request/warnings'
-import { hasReceivedSignals, idOf, type TaskRecord } from '#machine'
+import {
+  dueAtMs,
+  hasReceivedSignals,
+  idOf,
+  type LateSignalCause,
+  listWaitingSteps,
+  type TaskRecord,
+} from '#machine'
 
 const code = 'SIGNALS_DROPPED'
 
@@ -16,4 +24,58 @@ export function warnOfReplacedSignals(field: string, replacedKey: string | undef
   if (replacedKey === undefined) return []
   const what = `a new job replaces ${idOf(replacedKey)}, and does not get its signals`
   return [{ code, field, message: `${what}; send them again if they still apply` }]
+}
+
+/** These name no task, because clients log each distinct warning only once. */
+const causesOfLateness: Readonly<Record<LateSignalCause, string>> = {
+  JOB_ENDED: 'the job has ended, and its handler will not run again',
+  STEP_BEGAN:
+    'the wait has timed out, and the job has begun another step since, or may have in an ' +
+    'attempt that was cut short; "schedctl task steps" shows what it has done',
+  NOT_DEAD:
+    'the wait has timed out; if the job now throws and becomes a dead letter without another ' +
+    'step, send the signal again and redrive it',
+  OTHER_FAILURE:
+    'the wait has timed out, and the job has failed for another reason than an error of its ' +
+    'handler; redrive it, and send the signal again if the handler then throws',
+  NOT_FINALIZED:
+    'the wait has timed out; send the signal again after "schedctl cluster finalize", and this ' +
+    'dead letter will accept it',
+}
+
+export function warnOfLateSignal(cause: LateSignalCause): Warning {
+  return { code: 'SIGNAL_TOO_LATE', field: 'name', message: causesOfLateness[cause] }
+}
+
+export function warnOfNeededRedrive(key: string): Warning {
+  const message =
+    `the signal is stored, but ${idOf(key)} is a dead letter and gets it only after a redrive; ` +
+    'redrive it without a new idempotency key, so that it keeps its finished steps'
+  return { code: 'REDRIVE_NEEDED', field: 'task_id', message }
+}
+
+export function warnOfWaitingChild(key: string, childKey: string): Warning {
+  const message =
+    `the signal is kept for ${idOf(key)} itself, and does not reach its child ` +
+    `${idOf(childKey)}, which waits for one of this name; send it to that id`
+  return { code: 'SIGNAL_NOT_PASSED_ON', field: 'task_id', message }
+}
+
+/** Warns that a later due time gives a wait no more time. `task` has its new definition. */
+export function warnOfHeldSignals(
+  field: string,
+  task: TaskRecord | undefined,
+  nowMs: number,
+): Warning[] {
+  if (task === undefined || dueAtMs(task.definition) <= nowMs) return []
+  const waits = listWaitingSteps(task).filter(({ kind }) => kind === 'SIGNAL')
+  const [first] = waits.sort((a, b) => a.endedAtMs - b.endedAtMs)
+  if (first === undefined) return []
+  const [timeout, due] = [first.endedAtMs, dueAtMs(task.definition)].map((ms) =>
+    new Date(ms).toISOString(),
+  )
+  const message =
+    `the wait for the signal ${JSON.stringify(first.name)} keeps its timeout of ${timeout}, and ` +
+    `a signal that comes in time now waits until ${due}; reschedule the job to now to undo that`
+  return [{ code: 'TIMEOUT_STAYS', field, message }]
 }

@@ -6,10 +6,12 @@
 //       A bulk repair says so, or leaves it out if it is asked to.
 
 import {
+  findObstacleToRepair,
   hasEnded,
   hasSucceeded,
   isKnownDone,
   isSafeToRepeat,
+  isSeenTimeout,
   listStepsToRedrive,
   listWaitingSteps,
   noSteps,
@@ -108,6 +110,28 @@ export function listStepWarnings(
   const codes = listRedriveNotes(related, task)
   if (hasCallerMovedOn(related, task)) codes.unshift('CALLER_MOVED_ON')
   return codes.map((code) => ({ code, message: messages[code] ?? '' }))
+}
+
+/** Says which of a dead letter's waits have got a signal since it failed, or may still get one. */
+export function explainLateSignals(
+  task: TaskRecord,
+  acceptsLateSignals: boolean,
+): { readonly code: string; readonly message: string }[] {
+  if (task.state !== 'FAILED') return []
+  const { list } = task.extra?.steps ?? noSteps
+  const answered = list.findLast(({ sender, endedAtMs }) => sender && endedAtMs >= task.endedAtMs)
+  const open = list.find((step) => isSeenTimeout(step) && !findObstacleToRepair(task, step))
+  const explanations = []
+  if (answered !== undefined) {
+    const what = `the signal ${JSON.stringify(answered.name)} has come since it failed`
+    explanations.push({ code: 'REDRIVE_NEEDED', message: `${what}, and a redrive delivers it` })
+  }
+  if (open !== undefined && acceptsLateSignals) {
+    const what = `its wait for the signal ${JSON.stringify(open.name)} has timed out`
+    const message = `${what}, and a redrive repeats that timeout unless the signal is sent first`
+    explanations.push({ code: 'ACCEPTS_LATE_SIGNAL', message })
+  }
+  return explanations
 }
 
 /** Lists the calls of which the task is a part, the innermost first. */

@@ -17,7 +17,7 @@ import { responseMarginMs } from '#engine/api/request/status'
 import { checkNamespace, checkSpan } from '#engine/api/request/validate'
 import { parseTaskFilter } from './filter-input.ts'
 import { describeSuperseder, RelatedTasks } from './related-tasks.ts'
-import { listStepWarnings } from './step-repairs.ts'
+import { explainLateSignals, listStepWarnings } from './step-repairs.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { explainWait, readCircumstances } from './group-explain.ts'
 import {
@@ -174,7 +174,11 @@ async function explainRerun(
   if (read.task.endedAtMs === 0) return []
   const related = await RelatedTasks.forCall(context, read, call).load([read.task])
   const superseder = related.findSuperseder(read.task)
-  const ofSteps = listStepWarnings(related, read.task).map((one) => ({ ...one, time: null }))
+  const ofSignals = explainLateSignals(read.task, context.router.allows('lateSignals'))
+  const ofSteps = [...listStepWarnings(related, read.task), ...ofSignals].map((one) => ({
+    ...one,
+    time: null,
+  }))
   if (superseder === undefined) return ofSteps
   const message = `${describeSuperseder(superseder)}; bulk reruns and redrives leave this task out`
   return [{ code: 'SUPERSEDED', message, time: null }, ...ofSteps]

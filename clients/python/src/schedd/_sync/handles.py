@@ -119,7 +119,8 @@ class Handle(Generic[R_co]):
 
         The value is checked against `value_type`, which is by default its own class. The first
         signal of a name is "DELIVERED", and later ones are "REPEATED". After the wait's timeout or
-        the job's end, it is "TOO_LATE".
+        the job's end, it is "TOO_LATE". A job that has died of the timeout may still accept it.
+        The warning REDRIVE_NEEDED then comes with "DELIVERED".
         """
         try:
             codec = build_codec(value_type or type(value), is_result=True)
