@@ -14,9 +14,11 @@ import type { Step } from './fill/step.ts'
 import { level12Namespace } from './fill/level-12.ts'
 import { level13Namespace } from './fill/level-13.ts'
 import { level14Namespace } from './fill/level-14.ts'
+import { level15Namespace } from './fill/level-15.ts'
 import { useLevel12 } from './level-12-checks.ts'
 import { useLevel13 } from './level-13-checks.ts'
 import { useLevel14 } from './level-14-checks.ts'
+import { useLevel15 } from './level-15-checks.ts'
 import { checkLimits, createLimitedQueues } from './limit-checks.ts'
 import { type MixedCluster, placeLeaders } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
@@ -27,6 +29,7 @@ import {
   lastBeforeLevel12,
   lastBeforeLevel13,
   lastBeforeLevel14,
+  lastBeforeLevel15,
   type Release,
 } from './released-program.ts'
 import { ask } from './rest.ts'
@@ -60,7 +63,8 @@ export async function prepareStageChecks(
   if (release === lastBeforeLevel12) return await prepareLimitsAndBroker(t, mixed, client)
   if (release === lastBeforeLevel13) return await prepareLevel12(mixed)
   if (release === lastBeforeLevel14) return await prepareLevel(mixed, level13Namespace, useLevel13)
-  return await prepareLevel(mixed, level14Namespace, useLevel14)
+  if (release === lastBeforeLevel15) return await prepareLevel(mixed, level14Namespace, useLevel14)
+  return await prepareLevel(mixed, level15Namespace, useLevel15)
 }
 
 /** A new node refuses nothing that came with the release, and the release reads what it stores. */

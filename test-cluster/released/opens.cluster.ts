@@ -23,6 +23,7 @@ import { finishDeploy, finishWaitingRuns } from './level-11-checks.ts'
 import { endRecordedLeases, rollBackDeploy, undoRecordedCancel } from './level-12-checks.ts'
 import { finishLevel13 } from './level-13-checks.ts'
 import { finishLevel14, reopenPaidDay, suspendRecordedJob } from './level-14-checks.ts'
+import { finishLevel15 } from './level-15-checks.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
 import { type Answers, fetchAnswers, getList } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
@@ -32,6 +33,7 @@ import {
   hasLevel12,
   hasLevel13,
   hasLevel14,
+  hasLevel15,
   type Release,
   recordedVersions,
   lastRelease,
@@ -149,6 +151,9 @@ async function open(t: TestContext, release: Release): Promise<void> {
   }
   if (hasLevel14(release)) {
     await t.test('continues its steps, copies and moved runs', () => finishLevel14(later.address))
+  }
+  if (hasLevel15(release)) {
+    await t.test('keeps its signals and the order of steps', () => finishLevel15(later.address))
   }
   await t.test('does not run paused work', () => assertHeld(later, requests))
 }
@@ -320,6 +325,7 @@ async function restore(t: TestContext, release: Release): Promise<void> {
   if (hasLevel12(release)) await undoRecordedCancel(later.address)
   if (hasLevel13(release)) await finishLevel13(later.address)
   if (hasLevel14(release)) await finishLevel14(later.address)
+  if (hasLevel15(release)) await finishLevel15(later.address)
 }
 
 async function compareRestored(address: string, release: Release): Promise<void> {

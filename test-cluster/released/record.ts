@@ -24,6 +24,7 @@ import {
 import { level12FridaySteps, level12MondaySteps } from './fill/level-12.ts'
 import { level13FridaySteps, level13MondaySteps } from './fill/level-13.ts'
 import { level14FridaySteps, level14MondaySteps } from './fill/level-14.ts'
+import { level15FridaySteps, level15MondaySteps } from './fill/level-15.ts'
 import { editorKey, resources } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import { receiverPort, type Step } from './fill/step.ts'
@@ -40,6 +41,7 @@ import { type Answers, fetchAnswers, askEverything } from './questions.ts'
 import { interruptAttempts, removeInBulk, undoDeletion } from './record-level-12.ts'
 import { refuseAsUnreadable, rerunFinished, reviseContent } from './record-level-13.ts'
 import { linkCopies, takeSteps, withdrawRenewedRun } from './record-level-14.ts'
+import { takeParallelSteps, waitForSignals } from './record-level-15.ts'
 import { recordRecovery } from './record-recovery.ts'
 import { lastRelease, unpackReleased } from './released-program.ts'
 import { ask, asString } from './rest.ts'
@@ -147,7 +149,7 @@ async function record(): Promise<void> {
     const { key } = await ask(friday.address, editorKey.call, editorKey.body)
     await runSteps(friday.address, [...tasks, ...schedules, ...level10Steps, ...level11FridaySteps])
     await runSteps(friday.address, [...level12FridaySteps, ...level13FridaySteps])
-    await runSteps(friday.address, level14FridaySteps)
+    await runSteps(friday.address, [...level14FridaySteps, ...level15FridaySteps])
     await fanOut(friday.address)
     await awaitStableAnswers(friday.address)
     // The second revision waits for the first one's worker, and by Monday for its own.
@@ -161,6 +163,9 @@ async function record(): Promise<void> {
     await takeSteps(monday.address)
     await linkCopies(monday.address)
     await withdrawRenewedRun(monday.address)
+    await runSteps(monday.address, level15MondaySteps)
+    await waitForSignals(monday.address)
+    await takeParallelSteps(monday.address)
     await awaitBundle(backup.location)
     await runSteps(monday.address, [...level12MondaySteps, ...level13MondaySteps])
     await rerunFinished(monday.address)

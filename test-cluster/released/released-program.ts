@@ -34,7 +34,9 @@ export const lastBeforeLevel12: Release = { version: '0.7.0', commit: '251eac93'
 export const lastBeforeLevel13: Release = { version: '0.8.0', commit: 'c1269a9b' }
 /** The last release without steps, linked copies and calendars that move runs to an earlier day. */
 export const lastBeforeLevel14: Release = { version: '0.9.0', commit: '6cea2f03' }
-export const lastRelease: Release = { version: '0.10.0', commit: '73745735' }
+/** The last release without signals and the rewinding of clocks. */
+export const lastBeforeLevel15: Release = { version: '0.10.0', commit: '73745735' }
+export const lastRelease: Release = { version: '0.11.0', commit: '6eeb8eff' }
 /** Rolling upgrades and rollbacks are tested from these. */
 export const releases: readonly Release[] = [
   firstRelease,
@@ -43,6 +45,7 @@ export const releases: readonly Release[] = [
   lastBeforeLevel12,
   lastBeforeLevel13,
   lastBeforeLevel14,
+  lastBeforeLevel15,
   lastRelease,
 ]
 /** Is true in the run before a new release, which adds the tests that take too long for CI. */
@@ -65,6 +68,7 @@ export const recordedVersions: readonly Release[] = [
   lastBeforeLevel12,
   lastBeforeLevel13,
   lastBeforeLevel14,
+  lastBeforeLevel15,
   lastRelease,
 ]
 
@@ -91,6 +95,11 @@ export function hasLevel13({ version }: Release): boolean {
 /** Returns true if the release's fixture has the data of `fill/level-14.ts`. */
 export function hasLevel14({ version }: Release): boolean {
   return isOlder(lastBeforeLevel14.version, version)
+}
+
+/** Returns true if the release's fixture has the data of `fill/level-15.ts`. */
+export function hasLevel15({ version }: Release): boolean {
+  return isOlder(lastBeforeLevel15.version, version)
 }
 
 /**

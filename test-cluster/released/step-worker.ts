@@ -1,4 +1,4 @@
-// A worker that stores steps over REST, for the jobs of fill/level-14.ts.
+// A worker that stores steps over REST, for the jobs of fill/level-14.ts and level-15.ts.
 
 import { randomUUID } from 'node:crypto'
 import { eventually } from '../rig/cluster-fixture.ts'
@@ -19,10 +19,16 @@ export interface RunningJob {
   suspend(): Promise<JsonObject>
 }
 
-export async function startJob(address: string, handler: string): Promise<RunningJob> {
+export async function startJob(
+  address: string,
+  handler: string,
+  home: string = level14Home,
+): Promise<RunningJob> {
   const post = (path: string, body: object): Promise<JsonObject> =>
-    write(address, `POST ${level14Home}/${path}`, body)
-  const worker = { workerId: handler, labels: { 'schedd/steps': '1' }, leaseTtl: '43200s' }
+    write(address, `POST ${home}/${path}`, body)
+  // Only a worker of the second level gets jobs with signals.
+  const labels = { 'schedd/steps': home === level14Home ? '1' : '2' }
+  const worker = { workerId: handler, labels, leaseTtl: '43200s' }
   const assignment = await eventually(`a worker has the job ${handler}`, async () => {
     const answer = await post('tasks:lease', {
       ...worker,
