@@ -9,7 +9,13 @@ import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { findBackups, planBackups, prepareBackupDirectory } from './backup-location.ts'
 import { bringUp, storeContext } from './bring-up.ts'
-import { assertNoData, runWithUsageErrors, claimName, MachineFiles } from './machine-files.ts'
+import {
+  assertNoData,
+  rethrowAsUsageError,
+  runWithUsageErrors,
+  claimName,
+  MachineFiles,
+} from './machine-files.ts'
 import { chooseNodeCount, chooseShardCount, shardsDefault } from './machine-size.ts'
 import { attachFiles, storeFiles } from './named-files.ts'
 import {
@@ -123,7 +129,8 @@ async function createCluster(
   await makeKeys(files, name)
   if (forRestore !== true) {
     const identity = { path: dataDirectory, clusterId: name, nodeId: 1, nowMs: Date.now() }
-    runWithUsageErrors(() => openDataDirectory(identity)).release()
+    const directory = await openDataDirectory(identity).catch(rethrowAsUsageError)
+    await directory.release()
   }
   files.makeDataDirectory(dataDirectory)
   const node = { written: settings(), config: parseSettings() }

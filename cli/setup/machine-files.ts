@@ -213,21 +213,23 @@ export function assertNoData(path: string): void {
   )
 }
 
-/**
- * Calls `read`, and turns the engine's errors about a configuration or a data directory into usage
- * errors.
- */
+/** Calls `read`, and treats its errors like {@link rethrowAsUsageError}. */
 export function runWithUsageErrors<T>(read: () => T): T {
   try {
     return read()
   } catch (error) {
-    if (!/^(Config|DataDirectory)Error$/.test((error as Error).name)) throw error
-    throw new UsageError(
-      errorMessage(error),
-      'a node could not start with this setup',
-      'correct it and run this again',
-    )
+    return rethrowAsUsageError(error)
   }
+}
+
+/** Turns the engine's errors about a configuration or a data directory into usage errors. */
+export function rethrowAsUsageError(error: unknown): never {
+  if (!/^(Config|DataDirectory)Error$/.test((error as Error).name)) throw error
+  throw new UsageError(
+    errorMessage(error),
+    'a node could not start with this setup',
+    'correct it and run this again',
+  )
 }
 
 export function readProtectedFile(file: string): string {

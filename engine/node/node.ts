@@ -507,6 +507,6 @@ export class SchedNode implements NodeParts {
     await this.log.close()
     await this.store.close()
     await this.memberFile.close()
-    this.files.release()
+    await this.files.release()
   }
 }

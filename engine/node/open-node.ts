@@ -25,8 +25,8 @@ export interface NodeOptions {
  */
 export async function openNode(options: NodeOptions): Promise<SchedNode> {
   const { config, environment = realEnvironment } = options
-  await environment.dataDisk?.(config.node.dataDirectory).releaseReserveIfNeeded()
-  const directory = environment.openDirectory({
+  const disk = environment.dataDisk?.(config.node.dataDirectory)
+  const directory = await environment.openDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,
     nodeId: config.node.id,
@@ -34,6 +34,7 @@ export async function openNode(options: NodeOptions): Promise<SchedNode> {
     // The first node of `schedd init` lists no peer that could refuse its empty disk. `init` has
     // created its directory, so if there is none, the data is lost and the cluster may still run.
     awaitsCluster: !config.node.mayFoundCluster && config.cluster.nodes.length === 1,
+    releaseReserve: async () => await disk?.releaseReserveIfNeeded(),
   })
   let store: StateStore | undefined
   let log: LogStore | undefined
@@ -60,7 +61,7 @@ export async function openNode(options: NodeOptions): Promise<SchedNode> {
   } catch (error) {
     await log?.close().catch(() => {})
     await store?.close().catch(() => {})
-    directory.release()
+    await directory.release()
     throw error
   }
 }

@@ -1,12 +1,11 @@
-// A node's data directory: its layout, its identity (node.json) and its pid file.
+// A node's data directory: its layout and its identity (node.json).
 //   STORAGE-16. Only the node and cluster it was created for can open a directory, and only with a
 //       build that knows its format. Any other is refused before a byte is changed.
 //   STORAGE-17. node.json is whole or absent: temporary file, fsync, rename, directory fsync.
-// The pid file refuses a second process early, with a clear message. The authoritative lock is
-// LevelDB's on state/, which the kernel drops with the process: open the state before the log.
 //
 //   <dir>/node.json    format, cluster id, node id, created; with a CRC
-//   <dir>/schedd.pid   pid and start of the process that has the directory open
+//   <dir>/lock/        held by the process that has the directory open (directory-lock.ts)
+//   <dir>/schedd.pid   pid and start of that process
 //   <dir>/restoring    present while a backup is restored into it, or after that was interrupted
 //   <dir>/wal/         the log of all Raft groups
 //   <dir>/state/       LevelDB with the state of all Raft groups
@@ -20,16 +19,24 @@ import * as fs from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { toVolume } from '#base/volume'
+import {
+  assertStateUnlocked,
+  describeOwnProcess,
+  lockDirectory,
+  lockName,
+  pidName,
+} from './directory-lock.ts'
 import { getErrorCode, isDiskFull, writeSynced } from './files.ts'
-import { DiskFailure } from './state-errors.ts'
-import { discardUnfinished } from './state-quarantine.ts'
+import { DiskFailure, StateLockedError } from './state-errors.ts'
+import { discardUnfinished, salvagingPath } from './state-quarantine.ts'
 
 /** Raised when an older build could not read what a newer one writes. */
 export const dataFormat = 1
 
 const names = {
   node: 'node.json',
-  pid: 'schedd.pid',
+  lock: lockName,
+  pid: pidName,
   restoring: 'restoring',
   wal: 'wal',
   state: 'state',
@@ -53,7 +60,7 @@ export interface DataDirectory extends DataIdentity {
   /** True if this call created the directory. */
   readonly isNew: boolean
   /** Unlocks the directory. Call this after the log and the state are closed. */
-  release(): void
+  release(): Promise<void>
 }
 
 export type DataDirectoryCode =
@@ -102,13 +109,15 @@ export interface DataDirectoryRequest extends DataIdentity {
    * crash can leave the directory without it.
    */
   readonly awaitsCluster?: boolean
+  /** Frees the reserved space if the start needs it. No other process runs here by then. */
+  readonly releaseReserve?: () => Promise<void>
 }
 
 /** Opens or creates the directory. Throws DataDirectoryError, or DiskFailure for a full disk. */
-export function openDataDirectory(request: DataDirectoryRequest): DataDirectory {
+export async function openDataDirectory(request: DataDirectoryRequest): Promise<DataDirectory> {
   const path = resolve(request.path)
   try {
-    return openAt(path, request)
+    return await openAt(path, request)
   } catch (error) {
     throw translateError(error, path)
   }
@@ -116,6 +125,8 @@ export function openDataDirectory(request: DataDirectoryRequest): DataDirectory 
 
 /** Translates a system error into one that names the setting and the remedy. */
 function translateError(error: unknown, path: string): unknown {
+  if (error instanceof StateLockedError)
+    return new DataDirectoryError('DATA_DIR_LOCKED', error.message, { cause: error })
   const code = getErrorCode(error)
   if (isDiskFull(error)) {
     return new DiskFailure('DISK_FULL', `${code} in ${path}, ${setting}`, { cause: error })
@@ -137,37 +148,71 @@ function assertFreeSpace(path: string): void {
   throw new DiskFailure('DISK_FULL', free)
 }
 
-function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
+async function openAt(path: string, request: DataDirectoryRequest): Promise<DataDirectory> {
   // The mode is explicit, because a restore may run under another umask than the node.
   const created = fs.mkdirSync(path, { recursive: true, mode: 0o700 })
   if (created !== undefined) syncFolder(dirname(path))
-  if (hasRestoreMarker(path)) discardRestore(path, request)
-  const found = readDataIdentity(path)
-  if (found === undefined) assertNothingInside(path)
-  else assertSameNode(path, found, request)
-  removeLeftovers(path)
-  assertFreeSpace(path)
-  const release = lock(path)
+  // This check keeps the lock's files out of a foreign directory. It is repeated under the lock,
+  // because another process may have been creating or restoring the directory meanwhile.
+  identify(path, request)
+  const lock = await lockDirectory(path).catch(async (error: unknown) => {
+    // On a full disk nobody can take the lock, and only our own leftovers may make room for it.
+    if (!(error instanceof DiskFailure && error.code === 'DISK_FULL')) throw error
+    await makeRoom(path, request)
+    return await lockDirectory(path)
+  })
+  const [pidFile, pidText] = [join(path, names.pid), describeOwnProcess()]
+  const release = async (): Promise<void> => {
+    try {
+      if (readIfPresent(pidFile) === pidText) fs.rmSync(pidFile)
+    } finally {
+      await lock.release()
+    }
+  }
   try {
+    const found = identify(path, request)
+    await makeRoom(path, request)
+    assertFreeSpace(path)
+    writeDurably(path, names.pid, pidText)
     const wal = join(path, names.wal)
     const state = join(path, names.state)
     fs.mkdirSync(wal, { recursive: true })
     fs.mkdirSync(state, { recursive: true })
     if (found === undefined && request.isForRestore) writeDurably(path, names.restoring, '')
     const identity = found ?? createNodeFile(path, request)
-    const paths = { path, wal, state }
-    const isNew = found === undefined
-    return {
-      ...identity,
-      ...paths,
-      metadataCopyFile: join(path, names.metadataCopy),
-      isNew,
-      release,
-    }
+    const metadataCopyFile = join(path, names.metadataCopy)
+    return { ...identity, path, wal, state, metadataCopyFile, isNew: found === undefined, release }
   } catch (error) {
-    release()
+    await release()
     throw error
   }
+}
+
+/**
+ * Returns the identity of the directory's data, or undefined if it has none. Throws if the request
+ * may not open it. It changes nothing.
+ */
+function identify(path: string, request: DataDirectoryRequest): StoredIdentity | undefined {
+  if (hasRestoreMarker(path)) {
+    assertMayDiscardRestore(path, request)
+    return undefined
+  }
+  const found = readDataIdentity(path)
+  if (found === undefined) assertNothingInside(path)
+  else assertSameNode(path, found, request)
+  return found
+}
+
+/** Deletes what earlier processes have left unfinished, unless one of them still runs. */
+async function makeRoom(path: string, request: DataDirectoryRequest): Promise<void> {
+  const state = join(path, names.state)
+  for (const folder of [state, salvagingPath(state)])
+    if (fs.existsSync(join(folder, 'LOCK'))) await assertStateUnlocked(folder)
+  if (hasRestoreMarker(path)) discardRestore(path, request)
+  for (const name of fs.readdirSync(path).filter((one) => temporaryForm.test(one)))
+    fs.rmSync(join(path, name), { force: true })
+  discardUnfinished(state)
+  await request.releaseReserve?.()
 }
 
 // ----------------------------------------------------------------------------------------- restore
@@ -185,28 +230,27 @@ export function finishRestore({ path }: Pick<DataDirectory, 'path'>): void {
   syncFolder(path)
 }
 
-/**
- * Deletes what an interrupted restore left. That is safe: no node has run on a directory with the
- * restore marker, so nothing in it was ever acknowledged.
- */
-function discardRestore(path: string, { isForRestore }: DataDirectoryRequest): void {
+function assertMayDiscardRestore(path: string, { isForRestore }: DataDirectoryRequest): void {
   if (!isForRestore) {
     throw new DataDirectoryError(
       'DATA_DIR_UNKNOWN',
       `the restore into ${path} did not finish: repeat "schedctl backup restore"`,
     )
   }
-  const release = lock(path)
-  try {
-    for (const name of [names.wal, names.state, names.metadataCopy, names.node]) {
-      fs.rmSync(join(path, name), { recursive: true, force: true })
-    }
-    fs.rmSync(join(path, `${names.metadataCopy}.new`), { force: true })
-    syncFolder(path)
-    finishRestore({ path })
-  } finally {
-    release()
+}
+
+/**
+ * Deletes what an interrupted restore left. That is safe: no node has run on a directory with the
+ * restore marker, so nothing in it was ever acknowledged.
+ */
+function discardRestore(path: string, request: DataDirectoryRequest): void {
+  assertMayDiscardRestore(path, request)
+  for (const name of [names.wal, names.state, names.metadataCopy, names.node]) {
+    fs.rmSync(join(path, name), { recursive: true, force: true })
   }
+  fs.rmSync(join(path, `${names.metadataCopy}.new`), { force: true })
+  syncFolder(path)
+  finishRestore({ path })
 }
 
 // ---------------------------------------------------------------------------------------- identity
@@ -282,7 +326,7 @@ function assertNothingInside(path: string): void {
   const folders: readonly string[] = [names.wal, names.state]
   for (const name of fs.readdirSync(path)) {
     // The root of an ext4 file system always has a lost+found.
-    if (name === names.pid || name === 'lost+found' || temporaryForm.test(name)) continue
+    if ([names.lock, names.pid, 'lost+found'].includes(name) || temporaryForm.test(name)) continue
     if (folders.includes(name) && fs.readdirSync(join(path, name)).length === 0) continue
     const reason = folders.includes(name)
       ? `${path} has data in ${name}/ but no ${names.node}, so it is unknown whose data this is. ` +
@@ -291,76 +335,6 @@ function assertNothingInside(path: string): void {
         `Point ${setting} at an empty or a new folder.`
     throw new DataDirectoryError('DATA_DIR_UNKNOWN', reason)
   }
-}
-
-// ---------------------------------------------------------------------------------------- pid file
-
-/** Takes the pid file, replacing a stale one. Returns the function that releases it. */
-function lock(path: string): () => void {
-  const file = join(path, names.pid)
-  const mine = `${process.pid} ${readProcessStart(process.pid) ?? '-'}\n`
-  const temporary = join(path, temporaryName(names.pid))
-  try {
-    writeSynced(temporary, mine)
-    for (let attempt = 0; !tryLink(temporary, file); attempt += 1) {
-      const holder = readIfPresent(file)
-      if (holder !== undefined && isAlive(holder)) throw createLockedError(path, holder)
-      if (attempt > 0) throw createLockedError(path, holder ?? '')
-      fs.rmSync(file, { force: true })
-    }
-  } finally {
-    fs.rmSync(temporary, { force: true })
-  }
-  return () => {
-    if (readIfPresent(file) === mine) fs.rmSync(file)
-  }
-}
-
-/**
- * Creates a hard link, or returns false if `to` exists. Of several processes, only one succeeds.
- */
-function tryLink(from: string, to: string): boolean {
-  try {
-    fs.linkSync(from, to)
-    return true
-  } catch (error) {
-    if (getErrorCode(error) === 'EEXIST') return false
-    throw error
-  }
-}
-
-/**
- * Returns whether the process in a pid file is still running. It compares the start time too,
- * because pids are reused.
- */
-function isAlive(holder: string): boolean {
-  const [pidText, start] = holder.trim().split(' ')
-  const pid = Number(pidText)
-  if (!Number.isSafeInteger(pid) || pid <= 0) return false
-  try {
-    process.kill(pid, 0)
-  } catch (error) {
-    // EPERM means that the process exists and belongs to another user.
-    if (getErrorCode(error) !== 'EPERM') return false
-  }
-  const startNow = readProcessStart(pid)
-  return start === '-' || startNow === undefined || startNow === start
-}
-
-/** Returns when a process started, in clock ticks since boot, or undefined without /proc. */
-function readProcessStart(pid: number): string | undefined {
-  const stat = readIfPresent(`/proc/${pid}/stat`)
-  // The second field is the command in parentheses and may hold spaces; start time is the 22nd.
-  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
-}
-
-function createLockedError(path: string, holder: string): DataDirectoryError {
-  const pid = holder.split(' ')[0] ?? ''
-  return new DataDirectoryError(
-    'DATA_DIR_LOCKED',
-    `${path} is in use by process ${pid === '' ? '(unknown)' : pid}: two schedd must not share a ` +
-      'data directory. Stop that process, or give this node its own directory.',
-  )
 }
 
 // ------------------------------------------------------------------------------------------- files
@@ -376,16 +350,6 @@ function writeDurably(path: string, name: string, text: string): void {
   syncFolder(path)
 }
 
-/** Removes the temporary files of processes that crashed or ran out of space. */
-function removeLeftovers(path: string): void {
-  for (const name of fs.readdirSync(path)) {
-    const pid = temporaryForm.exec(name)?.[1]
-    if (pid !== undefined && !isAlive(`${pid} -`)) fs.rmSync(join(path, name), { force: true })
-  }
-  const holder = readIfPresent(join(path, names.pid))
-  if (holder === undefined || !isAlive(holder)) discardUnfinished(join(path, names.state))
-}
-
 function syncFolder(path: string): void {
   const handle = fs.openSync(path, 'r')
   try {
@@ -399,7 +363,7 @@ function temporaryName(name: string): string {
   return `${name}.${process.pid}.tmp`
 }
 
-const temporaryForm = /^(?:node\.json|schedd\.pid)\.(\d+)\.tmp$/
+const temporaryForm = /^(?:node\.json|schedd\.pid|restoring)\.\d+\.tmp$/
 
 function readIfPresent(file: string): string | undefined {
   if (!fs.existsSync(file)) return undefined

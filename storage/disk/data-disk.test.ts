@@ -16,9 +16,9 @@ import { everything, row, temporaryDirectory, writeRows } from '../testing/state
 
 const mebibyte = 2 ** 20
 
-function createVolume(t: TestContext, mebibytes: number) {
+async function createVolume(t: TestContext, mebibytes: number) {
   const path = temporaryDirectory(t)
-  openDataDirectory({ path, clusterId: 'c', nodeId: 1, nowMs: 0 }).release()
+  await (await openDataDirectory({ path, clusterId: 'c', nodeId: 1, nowMs: 0 })).release()
   const totalBytes = mebibytes * mebibyte
   const measure = (): number =>
     readdirSync(path, { recursive: true, encoding: 'utf8' })
@@ -51,7 +51,7 @@ test('SPACE-1: a large disk is not judged by percentage', () => {
 })
 
 test('SPACE-2: the reserve is made when space gets short, and given up for a start', async (t) => {
-  const { disk, leaveFree, hasReserve } = createVolume(t, 100_000)
+  const { disk, leaveFree, hasReserve } = await createVolume(t, 100_000)
   assert.deepEqual([await disk.check(false), hasReserve()], [false, false])
   leaveFree(150)
   assert.deepEqual([await disk.check(false), hasReserve()], [false, true])
@@ -65,7 +65,7 @@ test('SPACE-2: the reserve is made when space gets short, and given up for a sta
 })
 
 test('a pass frees deleted rows that never reached a table, if it has room', async (t) => {
-  const { openStore, measure, leaveFree } = createVolume(t, 100_000)
+  const { openStore, measure, leaveFree } = await createVolume(t, 100_000)
   const store = await openStore()
   await writeRows(store, createRows())
   await store.clear(everything)
@@ -79,7 +79,7 @@ test('a pass frees deleted rows that never reached a table, if it has room', asy
 })
 
 test('rewriting the same rows does not fill a disk that is nearly full', async (t) => {
-  const { openStore, measure, leaveFree } = createVolume(t, 512)
+  const { openStore, measure, leaveFree } = await createVolume(t, 512)
   const store = await openStore()
   leaveFree(8)
   let usedBytesMax = 0
@@ -92,7 +92,7 @@ test('rewriting the same rows does not fill a disk that is nearly full', async (
 })
 
 test('a write starts no pass for which the disk has no room', async (t) => {
-  const { path, openStore, leaveFree } = createVolume(t, 512)
+  const { path, openStore, leaveFree } = await createVolume(t, 512)
   const store = await openStore()
   await writeRows(store, createRows())
   const before = readdirSync(join(path, 'state'))
@@ -122,7 +122,7 @@ test('a pass is skipped if the tables cannot be listed or the disk cannot be mea
 })
 
 test('the memtable is enlarged only with both memory and space to spare', async (t) => {
-  const { disk, leaveFree } = createVolume(t, 100_000)
+  const { disk, leaveFree } = await createVolume(t, 100_000)
   const choose = async (memory: number) =>
     (await disk.chooseFileSizes(memory * mebibyte)).largeWriteBufferBytes
   assert.deepEqual([await choose(7_800), await choose(4_096)], [256 * mebibyte, undefined])
@@ -131,7 +131,7 @@ test('the memtable is enlarged only with both memory and space to spare', async 
 })
 
 test('SPACE-7: a large memtable keeps to the usual size once space is scarce', async (t) => {
-  const { path, disk, leaveFree } = createVolume(t, 100_000)
+  const { path, disk, leaveFree } = await createVolume(t, 100_000)
   const buffers = { writeBufferBytes: 4 * mebibyte, largeWriteBufferBytes: 32 * mebibyte }
   const sizes = { ...(await disk.chooseFileSizes()), ...buffers }
   const store = await openStateStore(join(path, 'state'), { space: { disk, sizes } })

@@ -61,13 +61,16 @@ export class DiskFailure extends Error {
   }
 }
 
-/** Another process (or another store of this process) has the state open. */
+/** Another process (or another store of this process) has the state or its directory open. */
 export class StateLockedError extends Error {
   override readonly name = 'StateLockedError'
   readonly code = 'DATA_DIR_LOCKED'
   readonly pid: number | undefined
 
-  constructor(directory: string, options: ErrorOptions & { readonly pid?: number } = {}) {
+  constructor(
+    directory: string,
+    options: ErrorOptions & { readonly pid?: number | undefined } = {},
+  ) {
     const pid = options.pid ?? findLockHolder(join(directory, 'LOCK'))
     const who = pid === undefined ? 'another process' : `process ${pid}`
     super(
@@ -130,7 +133,8 @@ function findLockHolder(file: string): number | undefined {
     const inode = statSync(file).ino
     for (const line of readFileSync('/proc/locks', 'utf8').split('\n')) {
       const fields = line.trim().split(/\s+/)
-      if (fields[5]?.split(':')[2] === String(inode)) return Number(fields[4])
+      // The pid is 0 if the holder is in another container.
+      if (fields[5]?.split(':')[2] === String(inode)) return Number(fields[4]) || undefined
     }
   } catch {
     // The pid is only a hint, and systems other than Linux have no /proc/locks.

@@ -8,6 +8,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
 import type { DataDisk } from '../disk/data-disk.ts'
+import { assertStateUnlocked } from '../disk/directory-lock.ts'
 import { chooseFileSizes, type FileSizes } from '../disk/disk-budget.ts'
 import { isLost } from '../disk/files.ts'
 import { readMetadataCopy } from './node-metadata.ts'
@@ -78,7 +79,8 @@ export async function openDatabase(
   options: StateStoreOptions,
   verified: VerifiedTables,
 ): Promise<Database> {
-  await assertUnlocked(directory)
+  // The files of a running node must not be mistaken for damaged ones.
+  await assertStateUnlocked(directory)
   await resumeQuarantine(directory)
   await salvageIfDamaged(directory, options, verified)
   try {
@@ -185,20 +187,4 @@ function createDatabase(directory: string, options: StateStoreOptions): Database
       options.maxFileBytes ??
       Math.min(sizes.tableBytes, Math.floor(memory.mappedTableBytesMax / openTablesMin)),
   })
-}
-
-/**
- * LevelDB takes its lock first, so an open that is bound to fail still shows whether the lock is
- * free. This keeps a running node's files from being mistaken for damaged ones.
- */
-async function assertUnlocked(directory: string): Promise<void> {
-  const probe = new Level(directory, { createIfMissing: false, errorIfExists: true })
-  try {
-    await probe.open()
-  } catch (error) {
-    const failure = toStateFailure(error, { directory })
-    if (failure?.code === 'DATA_DIR_LOCKED') throw failure
-  } finally {
-    await probe.close()
-  }
 }

@@ -18,6 +18,8 @@ const filesByReader = {
   schedctl: ['schedctl/*'],
   comparison: ['data/members', 'etc/recovery-stamp.json'],
   restore: ['etc/recovery.yaml', 'backups/*/*.{json,log}', 'backups/*/shard-*'],
+  // The release does not know this folder, and starts beside it.
+  nobody: ['data/lock/*'],
   testRig: ['schedd.yaml/*'],
 }
 

@@ -366,7 +366,7 @@ export class VirtualProcess {
       ...(idleConnectionsMax !== undefined && { idleConnectionsMax: () => idleConnectionsMax }),
       readThreadCpuMs: () => cpu?.busyMs ?? 0,
       watchEventLoop: () => cpu?.watchUtilization() ?? (() => machine.utilization),
-      openDirectory: (request) => this.openDirectory(request),
+      openDirectory: async (request) => this.openDirectory(request),
       openState: async () => {
         const store = disk.openState(this)
         cpu?.chargeForRows(store)
@@ -425,7 +425,7 @@ export class VirtualProcess {
       state: `${path}/state`,
       metadataCopyFile: `${path}/facts.json`,
     }
-    return { path, clusterId, nodeId, ...folders, createdMs: nowMs, isNew, release: () => {} }
+    return { path, clusterId, nodeId, ...folders, createdMs: nowMs, isNew, release: async () => {} }
   }
 
   private handleNodeEvent(event: NodeEvent): void {

@@ -56,7 +56,7 @@ export function memoryEnvironment(parts: {
     jitter,
     createExecutor,
     random: (from, until) => prng.range(from, until),
-    openDirectory: ({ path, clusterId, nodeId, nowMs }) => ({
+    openDirectory: async ({ path, clusterId, nodeId, nowMs }) => ({
       path,
       clusterId,
       nodeId,
@@ -65,7 +65,7 @@ export function memoryEnvironment(parts: {
       metadataCopyFile: path,
       createdMs: nowMs,
       isNew: true,
-      release: () => {},
+      release: async () => {},
     }),
     openState: async () => new MemoryStateStore(),
     openLog: async () => log,

@@ -156,7 +156,7 @@ interface Restore extends RestoreRequest {
 export async function restoreBackup(request: RestoreRequest): Promise<Restored> {
   const restore = await prepare(request)
   const { config, point, nowMs } = restore
-  const directory = openDataDirectory({
+  const directory = await openDataDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,
     nodeId: config.node.id,
@@ -183,7 +183,7 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
   } finally {
     await log?.close()
     await store?.close()
-    directory.release()
+    await directory.release()
   }
 }
 

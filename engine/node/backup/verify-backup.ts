@@ -103,7 +103,7 @@ async function verifyParts(
     for (const row of rows) read[raftGroup]?.add(raftGroup, row)
   }
   const { lackedKeys } = await restoreBackup({ ...restore, ignoresArchive: true, onRows })
-  const directory = realEnvironment.openDirectory({
+  const directory = await realEnvironment.openDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,
     nodeId: config.node.id,
@@ -132,7 +132,7 @@ async function verifyParts(
   } finally {
     await log?.close()
     await store?.close()
-    directory.release()
+    await directory.release()
   }
 }
 

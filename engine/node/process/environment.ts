@@ -88,7 +88,7 @@ export interface NodeEnvironment {
   readonly measureMemory?: () => Promise<MemoryUse[]>
   /** Returns the memory for the node's waiting tasks. If it is absent, there is no limit. */
   backlogBudget?(replicaCount: number): BacklogBudget
-  openDirectory(request: DataDirectoryRequest): DataDirectory
+  openDirectory(request: DataDirectoryRequest): Promise<DataDirectory>
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
   /**
