@@ -1,4 +1,4 @@
-// Runs the Debian package's postinst on the units that each release has enabled, in a scratch root.
+// Runs the Debian package's scripts on the units that each release has enabled, in a scratch root.
 // A failure means that systemd treats an upgraded machine differently from a new one.
 
 import assert from 'node:assert/strict'
@@ -20,7 +20,7 @@ function createRoot(t: TestContext, systemctl: string) {
   for (const folder of [units, 'bin', 'run/systemd/system', 'var/lib/schedd'])
     mkdirSync(join(root, folder), { recursive: true })
   const offline = `case "$*" in *enable*) exec ${systemctl} --root ${root} "$@" ;; esac`
-  const programs = { systemctl: offline, getent: '', 'deb-systemd-invoke': '' }
+  const programs = { systemctl: offline, getent: '', 'deb-systemd-invoke': `echo "$@"` }
   for (const [name, text] of Object.entries(programs))
     writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
   return {
@@ -32,11 +32,12 @@ function createRoot(t: TestContext, systemctl: string) {
     change(verb: 'enable' | 'mask', names: readonly string[]): void {
       for (const name of names) execFileSync(systemctl, ['--quiet', '--root', root, verb, name])
     },
-    configure(fromVersion: string): void {
-      const script = readFileSync(join(checkout, 'deploy/debian/postinst'), 'utf8')
+    root,
+    runScript(name: string, ...args: string[]): string {
+      const script = readFileSync(join(checkout, 'deploy/debian', name), 'utf8')
       const input = script.replaceAll(/ (?=\/(run|var|etc|usr)\/)/g, ` ${root}`)
       const env = { PATH: `${root}/bin:${process.env['PATH']}` }
-      execFileSync('sh', ['-s', 'configure', fromVersion], { input, env })
+      return execFileSync('sh', ['-s', ...args], { input, env, encoding: 'utf8' })
     },
     listLinks: (): string[] => globSync('etc/systemd/system/*/*', { cwd: root }).sort(),
   }
@@ -53,7 +54,7 @@ for (const release of testedReleases) {
       root.change('enable', enabled)
       root.change('mask', masked)
       root.unpack(checkout)
-      root.configure(release.version)
+      root.runScript('postinst', 'configure', release.version)
       return root.listLinks()
     }
     for (const nodes of [['schedd', 'schedd@2'], ['schedd@3']]) {
@@ -66,3 +67,21 @@ for (const release of testedReleases) {
     assert.match(upgrade(['schedd', 'schedd@2'], ['schedd']).join(), /schedd.target.wants.schedd@2/)
   })
 }
+
+test('a purge stops every unit, and removes only the drop-ins that init has written', async (t) => {
+  const systemctl = await orSkip(t, installed('systemctl'))
+  if (systemctl === undefined) return
+  const machine = createRoot(t, systemctl)
+  for (const unit of ['schedd', 'schedd@2']) {
+    const folder = join(machine.root, `etc/systemd/system/${unit}.service.d`)
+    mkdirSync(folder, { recursive: true })
+    for (const name of ['backup-location', unit === 'schedd' ? 'override' : 'data-directory'])
+      writeFileSync(join(folder, `${name}.conf`), '')
+  }
+  const stopped = machine.runScript('prerm', 'remove')
+  assert.equal(stopped, 'stop schedd.service schedd.target system-schedd.slice\n')
+  machine.runScript('postrm', 'remove')
+  assert.equal(machine.listLinks().length, 4)
+  machine.runScript('postrm', 'purge')
+  assert.deepEqual(machine.listLinks(), ['etc/systemd/system/schedd.service.d/override.conf'])
+})
