@@ -67,6 +67,11 @@ async function serve(path: string): Promise<number> {
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners('error').on('error', () => {})
   }
+  const reportStartFailure = (error: unknown, outlook = ''): void => {
+    const text = `${formatStartFailure(error)}${outlook}`
+    process.stderr.write(setupTools.isJournal(2) ? setupTools.markPriority(text, 'error') : text)
+    process.stdout.write(`${JSON.stringify({ event: 'refused', error: errorMessage(error) })}\n`)
+  }
   try {
     let running: Awaited<ReturnType<typeof startNode>> | undefined
     const requestStop = createStopListener({
@@ -114,11 +119,6 @@ async function serve(path: string): Promise<number> {
     // Exit explicitly: a watched stdin would keep the process alive.
     process.exit(exitCodeOf(error))
   }
-}
-
-function reportStartFailure(error: unknown, outlook = ''): void {
-  process.stderr.write(`${formatStartFailure(error)}${outlook}`)
-  process.stdout.write(`${JSON.stringify({ event: 'refused', error: errorMessage(error) })}\n`)
 }
 
 /** Formats the reason why the node cannot start, with advice if a port is in use. */

@@ -9,6 +9,7 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 import { type MachineFiles, readProtectedFile } from './machine-files.ts'
 import type { FileTexts, Settings } from './named-files.ts'
 import type { InitOptions } from './options.ts'
+import { explainNoWrites } from './service-access.ts'
 
 const { backupFileNames } = setupTools
 
@@ -124,27 +125,36 @@ export async function findBackups({ location = '', s3 }: BackupConfig): Promise<
 }
 
 /**
- * Gives an empty backup directory to the service's user, and warns if that user cannot write to it.
- * A missing directory is never created, because it may be a share that is not mounted.
+ * Gives an empty backup directory to the service's user. It warns if the service cannot write
+ * there, or if the backups would be lost together with the data. Returns false if they will fail.
  */
-export function prepareBackupDirectory(
+export async function prepareBackupDirectory(
   out: Output,
-  { user }: MachineFiles,
-  { location }: BackupConfig,
-): void {
-  if (location === undefined || isBucket(location)) return
+  files: MachineFiles,
+  { node: { dataDirectory }, backup: { location } }: NodeConfig,
+): Promise<boolean> {
+  if (location === undefined || isBucket(location)) return true
+  if (files.user !== undefined) adoptIfEmpty(location, files.user)
+  const obstacle = explainNoWrites(files, location)
+  if (obstacle !== undefined)
+    out.note(`warning: backups fail until this machine can write to ${location}: ${obstacle}`)
+  if (await setupTools.areOnOneFileSystem(location, dataDirectory)) {
+    out.note(
+      `warning: ${location} is on the same file system as ${dataDirectory}, so the backups are ` +
+        'lost with that disk; if a share belongs there, it is not mounted',
+    )
+  }
+  return obstacle === undefined
+}
+
+/** A missing directory is never created, because it may be a share that is not mounted. */
+function adoptIfEmpty(location: string, user: NonNullable<MachineFiles['user']>): void {
   try {
     const { uid, gid, mode } = fs.statSync(location)
-    if (user === undefined) return fs.accessSync(location, fs.constants.W_OK)
-    if (uid === user.uid || (mode & 0o002) !== 0 || (gid === user.gid && (mode & 0o020) !== 0))
-      return
-    if (uid === 0 && fs.readdirSync(location).every((name) => name === 'lost+found')) {
-      return fs.chownSync(location, user.uid, user.gid)
-    }
-    throw new Error(`it belongs to uid ${uid}, and the user schedd has ${user.uid} here`)
-  } catch (error) {
-    out.note(
-      `warning: backups fail until this machine can write to ${location}: ${errorMessage(error)}`,
-    )
+    const isShared = (mode & 0o002) !== 0 || (gid === user.gid && (mode & 0o020) !== 0)
+    if (uid === 0 && !isShared && fs.readdirSync(location).every((name) => name === 'lost+found'))
+      fs.chownSync(location, user.uid, user.gid)
+  } catch {
+    // The caller then finds out what this means for the service.
   }
 }

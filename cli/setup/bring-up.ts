@@ -25,7 +25,9 @@ import {
   ownMember,
 } from './own-node.ts'
 import { isInvited, toMember, Registry, type Status } from './registry.ts'
-import { hasServices, startService, formatUnitName } from './services.ts'
+import { noteSetupFinished } from './restore-progress.ts'
+import { explainNoWrites, hasServices } from './service-access.ts'
+import { startService, formatUnitName } from './services.ts'
 
 const { machineCount } = setupTools
 
@@ -48,6 +50,10 @@ export async function bringUp(
   if (files.config(count) === undefined) divideMachine(out, files, count)
   else if (options.nodes === undefined && files.config(2) === undefined) suggestSize(out, files)
   const first = files.firstConfig()
+  const { dataDirectory } = first.node
+  const obstacle = hasServices(files) ? explainNoWrites(files, dataDirectory) : undefined
+  if (obstacle !== undefined)
+    out.note(`warning: the service can not write to ${dataDirectory}: ${obstacle}`)
   const starts = options.start !== false && hasServices(files)
   const start = (ordinal: number, config: NodeConfig, hasChanged: boolean): void => {
     if (starts) startService(ordinal, config, hasChanged)
@@ -62,6 +68,7 @@ export async function bringUp(
   let status = starts ? await waitForNodes(registry, []) : await tryGetStatus(registry)
   if (status === undefined) {
     if (count > 1) out.line('Once it runs, run this command again to add the other nodes.')
+    noteSetupFinished(files)
     return machineCount(first.cluster.nodes)
   }
   const ids: number[] = []
@@ -88,6 +95,7 @@ export async function bringUp(
   reportFaultTolerance(out, status, ids)
   const members = status.nodes.map(toMember)
   await storeContext(out, first, members, { isQuiet: true })
+  noteSetupFinished(files)
   return machineCount(members)
 }
 

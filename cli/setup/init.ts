@@ -53,9 +53,10 @@ export async function init(out: Output, options: InitOptions): Promise<void> {
     return
   }
   out.line(`This machine ${isNew ? 'has founded' : 'is already in'} the cluster ${name}.`)
-  prepareBackupDirectory(out, files, config.backup)
+  const canBackUp = await prepareBackupDirectory(out, files, config)
   const machines = await bringUp(out, files, options)
-  out.line(`\n${describeBackups(config, files)}`)
+  const failing = `Warning: the cluster can not back up to ${config.backup.location} yet.`
+  out.line(`\n${canBackUp ? describeBackups(config, files) : failing}`)
   const copy = `${files.pathOf(recoveryFileName)} to a safe place: a restore needs it.`
   out.line(isNew ? `Copy ${copy}` : `Run "schedd recovery-file", and copy ${copy}`)
   out.line(

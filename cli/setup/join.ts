@@ -50,7 +50,7 @@ export async function join(out: Output, options: MachineOptions, given: string):
   const config = files.firstConfig()
   assertOptionsMatchConfig(config, options, files.configFile(1))
   out.line(`This machine is ${isNew ? 'now' : 'already'} in the cluster ${config.cluster.name}.`)
-  prepareBackupDirectory(out, files, config.backup)
+  await prepareBackupDirectory(out, files, config)
   await bringUp(out, files, options, isNew ? [config.node.id] : [])
 }
 

@@ -34,6 +34,7 @@ import {
   writeRecoveryFile,
 } from './recovery-file.ts'
 import { parseRestoreOptions } from './restore-options.ts'
+import { findRestoredSettings, identifyCommand, noteRestoreBegun } from './restore-progress.ts'
 import { createRestoreReporter } from './restore-report.ts'
 import { restoreEnvironment } from './service-environment.ts'
 import { printJoinCommands } from './tokens.ts'
@@ -47,6 +48,8 @@ interface Site {
   readonly machine: MachineFiles
   readonly dataDirectory: string
   readonly place: NodeLocation
+  /** Receives the node's settings before the data directory is touched. */
+  readonly onBegin?: (settings: Settings) => void
 }
 
 export async function restoreCluster(
@@ -58,15 +61,50 @@ export async function restoreCluster(
   const machine = new MachineFiles(options.directory)
   const dataDirectory = resolveDataDirectory(options)
   machine.prepare()
+  const command = identifyCommand(recovery, options)
+  const restored = findRestoredSettings(machine, command, dataDirectory)
+  if (restored !== undefined) out.line('An interrupted run of this command has restored the data.')
+  const settings = restored ?? (await restoreMachine(out, options, recovery, machine))
+  if (machine.config(1) === undefined)
+    configureMachine(out, options, recovery, { machine, settings })
+  const config = machine.firstConfig()
+  out.line(`This machine has restored the cluster as ${config.cluster.name}. It is paused.`)
+  await prepareBackupDirectory(out, machine, config)
+  printJoinCommands(out, config, await bringUp(out, machine, options))
+  out.line('\nThen run "schedctl cluster health --wait 5m" and "schedctl cluster resume".')
+  if (options.backups === false) return
+  const recoveryFile = machine.pathOf(recoveryFileName)
+  out.line(`Keep a copy of the new ${recoveryFile} elsewhere, beside the old one.`)
+}
+
+/** Fills the data directory of an unused machine, and returns the new node's settings. */
+async function restoreMachine(
+  out: Output,
+  options: ClusterRestoreOptions,
+  recovery: Recovery,
+  machine: MachineFiles,
+): Promise<Settings> {
+  const dataDirectory = resolveDataDirectory(options)
   assertUnused(machine, dataDirectory)
   const place = buildFirstLocation(options, options.address ?? findOnlyAddress())
   await assertCanListen(place)
   // The restore would create missing parents for root alone, and lock the service out.
   mkdirSync(dirname(dataDirectory), { recursive: true })
   const lostTasks = options.lostTasks ?? machine.pathOf(lostTasksName)
-  const site = { machine, dataDirectory, place }
-  const { settings, identities } = await restoreData(out, { ...options, lostTasks }, recovery, site)
-  machine.makeDataDirectory(dataDirectory)
+  const command = identifyCommand(recovery, options)
+  const onBegin = (settings: Settings): void => noteRestoreBegun(machine, { command, settings })
+  const site = { machine, dataDirectory, place, onBegin }
+  return (await restoreData(out, { ...options, lostTasks }, recovery, site)).settings
+}
+
+function configureMachine(
+  out: Output,
+  options: ClusterRestoreOptions,
+  recovery: Recovery,
+  { machine, settings }: { readonly machine: MachineFiles; readonly settings: Settings },
+): void {
+  const identities = listIdentities(recovery, options)
+  machine.makeDataDirectory(resolveDataDirectory(options))
   restoreEnvironment(out, machine, recovery.files)
   const { backup: _, ...withoutBackups } = settings
   const written = options.backups === false ? withoutBackups : settings
@@ -75,12 +113,10 @@ export async function restoreCluster(
   writeRecoveryFile(out, recoveryFile, buildRecovery(machine, { written, config }, identities))
   stampRecoveryFile(config)
   machine.writeFirstConfig(written)
-  out.line(`This machine has restored the cluster as ${config.cluster.name}. It is paused.`)
-  prepareBackupDirectory(out, machine, config.backup)
-  printJoinCommands(out, config, await bringUp(out, machine, options))
-  out.line('\nThen run "schedctl cluster health --wait 5m" and "schedctl cluster resume".')
-  if (options.backups === false) return
-  out.line(`Keep a copy of the new ${recoveryFile} elsewhere, beside the old one.`)
+}
+
+function listIdentities(recovery: Recovery, options: ClusterRestoreOptions): readonly string[] {
+  return [...recovery.backupIdentities, ...readBackupIdentities(options.identity)]
 }
 
 /** Restores into `scratch`, an empty directory. It needs no port, and changes nothing else. */
@@ -128,11 +164,10 @@ async function restoreData(
   site: Site,
 ): Promise<{
   readonly settings: Settings
-  readonly identities: readonly string[]
   readonly outdated: string | undefined
 }> {
   const asked = parseRestoreOptions(options, options.backupId)
-  const identities = [...recovery.backupIdentities, ...readBackupIdentities(options.identity)]
+  const identities = listIdentities(recovery, options)
   const oldName = recovery.settings.cluster.name
   const saved = parseSettings(buildSettings(recovery, site, { ...options, name: oldName }))
   const { backup } = saved
@@ -171,10 +206,11 @@ async function restoreData(
     identities: identities.length > 0 ? identities : undefined,
     isPaused: true,
   }
+  site.onBegin?.(settings)
   await restoreBackup(request).catch((error: unknown) => {
     throw new UsageError('the backup was not restored', errorMessage(error), 'run this again')
   })
-  return { settings, identities, outdated }
+  return { settings, outdated }
 }
 
 function buildSettings(

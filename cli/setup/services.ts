@@ -2,21 +2,14 @@
 // of `schedd.target`.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import type { NodeConfig } from '#engine'
 import { UsageError } from '../process/failure.ts'
 import { isBucket } from './backup-location.ts'
-import { type MachineFiles, suffixOf } from './machine-files.ts'
+import { suffixOf } from './machine-files.ts'
 
 export const formatUnitName = (ordinal: number): string =>
   ordinal === 1 ? 'schedd.service' : `schedd@${ordinal}.service`
-
-/**
- * Whether systemd can run the nodes. The units need the user `schedd`, and read only /etc/schedd.
- */
-export function hasServices({ directory, user }: MachineFiles): boolean {
-  return directory === '/etc/schedd' && user !== undefined && existsSync('/run/systemd/system')
-}
 
 /**
  * Enables and starts a node's unit. A running node is restarted only if its configuration changed.

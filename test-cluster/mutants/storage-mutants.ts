@@ -344,6 +344,22 @@ export const storageMutants: readonly Mutant[] = [
     effect: 'a node votes under two ids',
   },
   {
+    id: 'older-holder-ignored',
+    rule: 'STORAGE-41',
+    file: 'storage/disk/data-directory.ts',
+    find: "if (fs.existsSync(join(folder, 'LOCK'))) await assertStateUnlocked(folder)",
+    replace: 'void folder',
+    effect: 'the files of a running node in another container are deleted',
+  },
+  {
+    id: 'unmounted-disk-written',
+    rule: 'BACKUP-30',
+    file: 'engine/cluster/backup/mount-table.ts',
+    find: 'hadMaster: hadMaster || mount.hasMaster',
+    replace: 'hadMaster',
+    effect: 'backups go to a disk that the operator has unmounted',
+  },
+  {
     id: 'lease-range-of-other-kind',
     rule: 'STORAGE-2',
     file: 'storage/state/keys.ts',

@@ -11,6 +11,7 @@ import {
   readBackupSchedule,
 } from '#engine/catalog/backup-schedule'
 import { ChainCheck, chainCheckLimits } from '#engine/cluster/backup/chain-check'
+import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import type { BackupProof } from '#engine/cluster/metadata/node-status'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { BackupConfig } from '#engine/kernel/backup-config'
@@ -74,8 +75,10 @@ export class BackupChecker {
     if (this.check?.backupId !== backupId) this.check = new ChainCheck(backupId)
     let verdict
     try {
+      await assertMounted(context.openStore(config.location))
       const store = openInBackground(context, config.location)
       verdict = await this.check.run(store, config, context.clock.monotonicMs())
+      if (verdict.fault !== undefined) await this.discardVerdictIfUnmounted(config.location)
     } catch (error) {
       if (!context.leads()) return
       const obstacle = shortenReason(messageOf(error))
@@ -94,6 +97,14 @@ export class BackupChecker {
     await this.recordBreak(schedule, { backupId, restorableMs, reason: shortenReason(fault) })
   }
 
+  /** The share may have gone during the check, which then remembers its files as missing. */
+  private async discardVerdictIfUnmounted(location: string): Promise<void> {
+    await assertMounted(this.context.openStore(location)).catch((error: unknown) => {
+      this.check = undefined
+      throw error
+    })
+  }
+
   private async recordBreak(
     schedule: BackupScheduleRecord,
     found: Omit<ChainBreak, 'atMs' | 'count'>,
@@ -109,4 +120,15 @@ export class BackupChecker {
     const fields = { backupId: found.backupId, error: found.reason }
     context.warn('the last backup or its archive is broken: a new backup follows', fields)
   }
+}
+
+/**
+ * Throws if the location is a share that is not mounted, whose backups only seem to be deleted
+ * (BACKUP-30). If the location is the mount point itself, it is then empty and belongs to root.
+ */
+async function assertMounted(store: BackupStore): Promise<void> {
+  const fault = await store.findFault?.()
+  if (fault === undefined) return
+  if (fault.kind === 'absent' || (await store.folders()).length === 0)
+    throw new Error(fault.message)
 }

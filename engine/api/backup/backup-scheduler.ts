@@ -144,6 +144,11 @@ export class BackupScheduler {
     }
   }
 
+  /** Takes note that this node can use the location again, which ends the backoff. */
+  noteLocationRecovered(): void {
+    this.hasSeenSuccess = true
+  }
+
   private get config(): BackupConfig {
     return this.configOf()
   }
@@ -174,7 +179,7 @@ export class BackupScheduler {
     ]
   }
 
-  /** Ends the backoff after a reload or a manual backup, since the cause may have been fixed. */
+  /** Ends the backoff when there is a sign that its cause has been fixed, such as a reload. */
   private async askForRetry(): Promise<void> {
     const { config } = this
     const schedule = readBackupSchedule(this.context.store.table)

@@ -25,6 +25,8 @@ interface BackupWarning {
   readonly detail: string
   /** True if the newest changes cannot be restored at present. */
   readonly isSevere?: boolean
+  /** True if this describes a choice of the operator, which is no listed problem. */
+  readonly isNote?: boolean
   /** What the list of problems advises, if fixing the location or the settings would not help. */
   readonly remedy?: string
 }
@@ -34,7 +36,11 @@ const noBackupsWarning: BackupWarning = {
   id: 'none',
   title: 'no backups are scheduled',
   detail: 'set backup.location and backup.every, or nothing survives the loss of all disks',
+  isNote: true,
 }
+
+/** The subject of the note that the backups would be lost together with the data. */
+export const sameDiskSubject = 'same-disk'
 
 type Schedule = Pick<
   BackupSchedule,
@@ -57,7 +63,7 @@ export function listBackupFindings(...facts: Parameters<typeof listBackupWarning
       severity: isSevere === true ? 'ERROR' : 'WARNING',
       brief: title,
       problem: { id: `backups/${id}`, ...words },
-      ...(warning === noBackupsWarning && { severity: 'INFO', warnings: [] }),
+      ...(warning.isNote === true && { severity: 'INFO', warnings: [] }),
     })
   })
 }
@@ -88,7 +94,25 @@ export function listBackupWarnings(
     warnings.push({ id: 'behind', title, detail: 'the logs of the nodes say why' })
   }
   warnings.push(...listRecoveryFileWarnings(nodes, schedule?.recoveryStamp))
-  return [...warnings, ...listSettingWarnings(nodes)]
+  return [...warnings, ...listSettingWarnings(nodes), ...listDirectoryWarnings(nodes, obstacle)]
+}
+
+/** `obstacle` is the leader's reason for not checking the backups, which is reported already. */
+function listDirectoryWarnings(
+  nodes: readonly NodeBackup[],
+  obstacle: string | undefined,
+): BackupWarning[] {
+  const warnings = nodes.flatMap(({ id, directory }): BackupWarning[] => {
+    const detail = directory?.fault
+    if (detail === undefined || detail === obstacle) return []
+    const title = `node ${id} can not write to the backup location`
+    return [{ id: `location-${id}`, title, detail, remedy: 'Check the mount on that machine.' }]
+  })
+  const ids = nodes.flatMap(({ id, directory }) => (directory?.isBesideData === true ? id : []))
+  if (ids.length === 0) return warnings
+  const title = `the backups are on the same file system as the data of node ${ids.join(', ')}`
+  const detail = 'they are lost with that disk, so mount a share there or use a bucket'
+  return [...warnings, { id: sameDiskSubject, title, detail, isNote: true }]
 }
 
 function listChainWarnings(schedule: Schedule | undefined, nowMs: number): BackupWarning[] {

@@ -41,10 +41,12 @@ export function findFailingBackups(
   scene: ProblemInputs,
 ): ClusterMatch {
   // The first backup may simply take a while. If it fails, another finding says so.
-  const ignored = ['none', 'first']
+  const ignored = ['first']
   const failureCount = readBackupSchedule(scene.table)?.consecutiveFailures ?? 0
   if (failureCount < (rule.failingBackups?.minFailures ?? 0)) ignored.push('failing')
-  const found = findings.filter((one) => one.kind === 'BACKUPS' && !ignored.includes(one.subject))
+  const found = findings.filter(
+    (one) => one.kind === 'BACKUPS' && one.severity !== 'INFO' && !ignored.includes(one.subject),
+  )
   const subjects = found.map(({ subject, brief = '' }) => ({ id: subject, detail: brief }))
   return { subjects, weight: 1, isComplete: true }
 }

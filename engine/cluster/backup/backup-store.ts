@@ -28,6 +28,16 @@ export interface BackupStore {
   remove(backupId: string, name: string): Promise<void>
   /** Discards what interrupted writes left in a folder, and the folder if it is empty. */
   discardUnfinished(backupId: string): Promise<void>
+  /** Returns why no backup could be written now. Only a directory has this. */
+  findFault?(): Promise<LocationFault | undefined>
+  /** Returns whether a local path is on the location's file system. Only a directory has this. */
+  sharesFileSystemWith?(path: string): Promise<boolean>
+}
+
+export interface LocationFault {
+  /** A location that is only read-only still shows its backups. */
+  readonly kind: 'absent' | 'readOnly'
+  readonly message: string
 }
 
 export class MissingFileError extends Error {

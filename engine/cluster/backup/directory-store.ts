@@ -17,7 +17,15 @@ import {
 import { join } from 'node:path'
 import { type Clock, systemClock } from '#base/clock'
 import { toVolume } from '#base/volume'
-import { type BackupStore, type Chunks, MissingFileError, type StoredFile } from './backup-store.ts'
+import {
+  type BackupStore,
+  type Chunks,
+  type LocationFault,
+  MissingFileError,
+  type StoredFile,
+} from './backup-store.ts'
+import { explainAbsence, findDirectoryFault } from './directory-faults.ts'
+import { areOnOneFileSystem } from './mount-table.ts'
 
 /** The reserve is a twentieth of the disk, and at most this. */
 const reserveBytesMax = 1 << 30
@@ -50,13 +58,13 @@ export class DirectoryStore implements BackupStore {
    */
   prepare(backupId: string): Promise<void> {
     return this.runSerially(async () => {
-      const found = await stat(this.location).catch(() => undefined)
-      if (!found?.isDirectory()) {
-        throw new Error(
-          `${this.location} is not a directory on this node; create or mount it first`,
-        )
-      }
-      await mkdir(join(this.location, backupId)).catch(ignoreCodes('EEXIST'))
+      await this.assertPresent()
+      await mkdir(join(this.location, backupId))
+        .catch(ignoreCodes('EEXIST'))
+        .catch(async (error: unknown) => {
+          const fault = await findDirectoryFault(this.location)
+          throw fault === undefined ? error : new Error(fault.message, { cause: error })
+        })
       await syncFolder(this.location)
     })
   }
@@ -64,6 +72,7 @@ export class DirectoryStore implements BackupStore {
   async write(backupId: string, name: string, chunks: Chunks, writer = 'new'): Promise<void> {
     const folder = join(this.location, backupId)
     const temporary = join(folder, `${name}.${writer}.tmp`)
+    await this.runSerially(() => this.assertPresent())
     const file = await this.open(temporary, 'w')
     try {
       let unsyncedBytes = 0
@@ -134,6 +143,20 @@ export class DirectoryStore implements BackupStore {
     }
     const folder = join(this.location, backupId)
     await this.runSerially(() => rmdir(folder).catch(ignoreCodes('ENOENT', 'ENOTEMPTY', 'EEXIST')))
+  }
+
+  findFault(): Promise<LocationFault | undefined> {
+    return this.runSerially(() => findDirectoryFault(this.location))
+  }
+
+  sharesFileSystemWith(path: string): Promise<boolean> {
+    return this.runSerially(() => areOnOneFileSystem(this.location, path))
+  }
+
+  /** Throws if the location is missing, or its disk has been unmounted (BACKUP-30). */
+  private async assertPresent(): Promise<void> {
+    const absence = await explainAbsence(this.location)
+    if (absence !== undefined) throw new Error(absence)
   }
 
   /** Throws if writing `bytes` would leave less than the reserve free (BACKUP-9). */

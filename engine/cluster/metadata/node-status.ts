@@ -107,6 +107,16 @@ interface BackupReport {
   readonly fingerprints?: Fingerprints
   /** Only the leader of the metadata group reports this. */
   readonly proof?: BackupProof | undefined
+  /** Only a location that is a directory has this. Versions before 0.12.0 omit it. */
+  readonly directory?: LocationReport | undefined
+}
+
+/** What a node has last seen of its backup directory. */
+export interface LocationReport {
+  /** Why the node cannot write there. */
+  readonly fault?: string
+  /** True if the directory is on the file system of the node's data. */
+  readonly isBesideData?: boolean
 }
 
 /** The result of the last check of the backups (BACKUP-20). */

@@ -29,5 +29,8 @@ export {
   recoveryFileName,
   recoveryStampName,
 } from '#engine/kernel/recovery-stamp'
-export { openDataDirectory } from '#storage'
+export { findHidingOption } from '#engine/cluster/backup/directory-faults'
+export { areOnOneFileSystem } from '#engine/cluster/backup/mount-table'
+export { isJournal, markPriority } from '../process/system-journal.ts'
+export { openDataDirectory, readDataIdentity } from '#storage'
 export { memberFilePath } from '../process/member-file.ts'

@@ -2,6 +2,7 @@
 // memory, or drops lines without reporting it (PITFALL-27).
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { Writable } from 'node:stream'
 import { test } from 'node:test'
 import { parseConfig } from '#engine/kernel/config'
@@ -84,4 +85,22 @@ test("a line about a peer's restart still names the node that wrote it", () => {
   pipe.letGo()
   logEvent(log.logger, { type: 'peerRestarted', peer: 2 })
   assert.partialDeepStrictEqual(pipe.lines, [{ node: 1, peer: 2 }])
+})
+
+test('lines get their priority only if stdout is the journal', {
+  skip: process.platform !== 'linux',
+}, () => {
+  const program = `
+    const { createNodeLog } = await import('${import.meta.resolve('./log.ts')}')
+    const { logger } = createNodeLog({ log: { level: 'info' }, node: { id: 1 } })
+    for (const level of ['info', 'warn', 'error', 'fatal']) logger[level]('two\\nlines')`
+  const env = { PATH: '/usr/bin:/bin' }
+  const readStarts = (redirection: string): string[] => {
+    const script = `export JOURNAL_STREAM=$(stat -Lc %d:%i /proc/$$/fd/1); "$@" ${redirection}`
+    const command = ['-c', script, 'sh', process.execPath, '--input-type=module', '-e', program]
+    const lines = execFileSync('/bin/sh', command, { env, encoding: 'utf8' }).trim().split('\n')
+    return lines.map((line) => line.slice(0, line.indexOf('{')))
+  }
+  assert.deepEqual(readStarts(''), ['', '<4>', '<3>', '<2>'])
+  assert.deepEqual(readStarts('| cat'), ['', '', '', ''])
 })

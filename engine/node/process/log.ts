@@ -7,9 +7,13 @@ import type { Writable } from 'node:stream'
 import { type Logger, pino } from 'pino'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeEvent, OutageEvent } from './node-events.ts'
+import { isJournal, markPriority } from './system-journal.ts'
 
 /** The maximum number of bytes that are buffered for a slow reader. Further lines are dropped. */
 export const logBufferBytesMax: number = 4 << 20
+
+/** pino begins each line with this field. */
+const levelField = /^\{"level":"(\w+)"/
 
 export interface NodeLog {
   readonly logger: Logger
@@ -66,10 +70,10 @@ class LogSink {
  * Creates the sink for a pipe or socket, which is written from the event loop. A thread-pool write
  * that blocks on the reader would keep the process from exiting, even after a disk failure.
  */
-export function streamSink(stream: Writable): LogSink {
+export function streamSink(stream: Writable, { marksPriorities = false } = {}): LogSink {
   const sink = new LogSink((line) => {
     if (stream.writableLength + line.length > logBufferBytesMax) return false
-    stream.write(line)
+    stream.write(marksPriorities ? markPriority(line, levelField.exec(line)?.[1] ?? '') : line)
     return true
   })
   // A reader that has gone away must not crash the node. Only the log lines are lost.
@@ -105,7 +109,10 @@ let stdoutOfProcess: LogSink | undefined
 
 function stdoutSink(): LogSink {
   const stdout = fstatSync(1)
-  stdoutOfProcess ??= stdout.isFIFO() || stdout.isSocket() ? streamSink(process.stdout) : fileSink()
+  stdoutOfProcess ??=
+    stdout.isFIFO() || stdout.isSocket()
+      ? streamSink(process.stdout, { marksPriorities: isJournal(1) })
+      : fileSink()
   return stdoutOfProcess
 }
 

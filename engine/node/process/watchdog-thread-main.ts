@@ -8,6 +8,7 @@ import { readFileSync, write } from 'node:fs'
 import type { Debugger, Session } from 'node:inspector'
 import { parentPort, workerData } from 'node:worker_threads'
 import { pause, systemClock } from '#base/clock'
+import { isJournal, markPriority } from './system-journal.ts'
 import type { WatchdogSettings } from './watchdog.ts'
 
 const { stuckAfterMs, node } = workerData as WatchdogSettings
@@ -107,5 +108,6 @@ function logStuck(stack: string): Promise<void> {
     `the main thread has computed for ${stuckAfterMs} ms without handling any input, so the ` +
     'process ends itself; this is a bug, please report it with the stack'
   const line = JSON.stringify({ level: 'fatal', time, node, event: 'stuck', stack, msg })
-  return new Promise((resolve) => write(1, `${line}\n`, () => resolve()))
+  const marked = isJournal(1) ? markPriority(line, 'fatal') : line
+  return new Promise((resolve) => write(1, `${marked}\n`, () => resolve()))
 }

@@ -6,6 +6,7 @@ import { withAudit } from '#engine/api/audit/audit-trail'
 import { createBundlingJob } from '#engine/api/backup/archive-bundler'
 import { BackupChecker } from '#engine/api/backup/backup-checker'
 import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
+import { LocationWatch } from '#engine/api/backup/location-watch'
 import { createRecoveryStampJob } from '#engine/api/backup/recovery-stamp-job'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarRefresher } from '#engine/api/calendars/calendar-follower'
@@ -73,6 +74,7 @@ export interface LeaderWork {
   readonly problems: ProblemReader
   readonly dispatcher: Dispatcher
   readonly backups: BackupChecker
+  readonly backupLocation: LocationWatch
   /** Aborts the downloads and notifications that are in flight. */
   abortRequests(): void
 }
@@ -108,6 +110,11 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
   const keyFingerprints = () => fingerprintKeys(node.config)
   const backups = new BackupScheduler({ ...ofBackups, keyFingerprints }, backupConfig)
   const checker = new BackupChecker(ofBackups, backupConfig)
+  const backupLocation = new LocationWatch({
+    ...context,
+    config: () => node.config,
+    onRecovered: () => backups.noteLocationRecovered(),
+  })
   const mayBundle = () => isKnown(raftGroup.levels, 'archiveBundles')
   const steps = operationSteps({
     ...context,
@@ -141,6 +148,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     { name: 'start operations', run: () => operations.startOperations() },
     ...backups.backgroundJobs(),
     ...checker.backgroundJobs(),
+    backupLocation.backgroundJob(),
     createRecoveryStampJob(context, () => node.config),
     createBundlingJob({ ...ofBackups, mayBundle }, backupConfig),
     createRebalanceJob({
@@ -165,7 +173,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     downloads.stop()
     dispatcher.stop()
   }
-  return { jobs, forecast, problems, dispatcher, backups: checker, abortRequests }
+  return { jobs, forecast, problems, dispatcher, backups: checker, backupLocation, abortRequests }
 }
 
 function createDeclarationApplier(

@@ -156,6 +156,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
       destination: describeDestination(node.config.backup),
       fingerprints: fingerprintSettings(node.config),
       proof: node.leaderWork?.backups.proof,
+      directory: node.leaderWork?.backupLocation.report,
     },
     findings: [...findings, ...shards.egress.reachability.listFindings()],
     warnings: findings.map(({ text }) => text),
