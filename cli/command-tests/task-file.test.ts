@@ -1,5 +1,5 @@
-// Tests how `task create --file` counts rows after a lost answer. A failure means that a first run
-// reports rows as old, so that its user creates them again.
+// Tests how `task create --file` counts rows. A failure means that a first run reports rows as old,
+// so that its user creates them again, or that a row is due at once unnoticed.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -26,4 +26,33 @@ test('a row counts as created if its task came into being during this run', asyn
   }
   const { stdout, stderr } = await run(['task', 'create', '--file', file, '--worker', 'a'])
   assert.equal(stdout, '1 created, 3 existed, 0 refused\n', stderr)
+})
+
+test('each row with a blank time gets a warning, unless an option supplies the time', async () => {
+  const create = (name: string, text: string, ...more: string[]) => {
+    writeFileSync(join(home, name), text)
+    return run([
+      'task',
+      'create',
+      '--file',
+      join(home, name),
+      '--worker',
+      'a',
+      '--dry-run',
+      ...more,
+    ])
+  }
+  node.answers = { CreateTask: {} }
+  const csv = 'id,at,in\na,,1h\nb,,\nc, ,\n'
+  const runs = await Promise.all([
+    create('blank.csv', csv),
+    create('supplied.csv', csv, '--in', '1h'),
+    create('null.jsonl', '{"id":"a"}\n{"id":"b","at":null}\n{"id":"c","in":"1h"}\n'),
+    create('two.csv', 'id,day,hour\na,,\nb,,\nc,,\n', '--at-columns', 'day,hour'),
+  ])
+  assert.deepEqual(
+    runs.map(({ stderr }) => stderr.match(/\d+(?=: warning: .* is blank)/g)?.join()),
+    ['3,4', undefined, '2', '2,3,4'],
+  )
+  assert.equal(runs[0].stdout, '3 valid, 0 refused; 2 with a blank time (dry run)\n')
 })

@@ -75,8 +75,12 @@ export async function sendFile<Item>(
     to.checkHeader?.(names)
     checkHeader(names, columns, defaults)
   }
-  const read = async (cells: Cells): Promise<Item> =>
-    to.itemOf(await buildRowTask(cells, columns, defaults), cells)
+  const read = async (cells: Cells, line: number): Promise<Item> => {
+    const task = await buildRowTask(cells, columns, defaults)
+    const item = to.itemOf(task, cells)
+    if (task.blankTimeColumn !== undefined) tally.warnOfBlankTime(line, task.blankTimeColumn)
+    return item
+  }
   let failure: Failure | undefined
   try {
     for await (const rows of readRows(streamBytes(file, session.signal, tally), onHeader)) {
@@ -139,7 +143,7 @@ type WithLineNumber<Item> = Item & { readonly line: number }
 
 async function convertRows<Item>(
   rows: readonly Row[],
-  read: (cells: Cells) => Promise<Item>,
+  read: (cells: Cells, line: number) => Promise<Item>,
   notation: Notation,
   tally: Tally,
 ): Promise<WithLineNumber<Item>[]> {
@@ -147,7 +151,7 @@ async function convertRows<Item>(
   for (const row of rows) {
     try {
       if ('fault' in row) tally.refuse(row.line, row.fault)
-      else tasks.push({ ...(await read(row.cells)), line: row.line })
+      else tasks.push({ ...(await read(row.cells, row.line)), line: row.line })
     } catch (error) {
       if (!(error instanceof UsageError) || error instanceof DefaultError) throw error
       tally.refuse(row.line, `${error.message}; ${error.remedy}`)
@@ -203,6 +207,7 @@ class Tally {
   readonly counts = { created: 0, existing: 0, refused: 0 }
   /** The fraction of the file that has been read. It is undefined for a pipe. */
   doneShare: number | undefined
+  private blankTimeCount = 0
   private readonly session: Session
 
   constructor(session: Session) {
@@ -219,6 +224,12 @@ class Tally {
     this.note(`line ${line}: ${fault}`)
   }
 
+  warnOfBlankTime(line: number, column: string): void {
+    this.blankTimeCount += 1
+    const remedy = 'fill it in, or give --at or --in for such rows'
+    this.note(`line ${line}: warning: ${column}: is blank, so the task is due at once; ${remedy}`)
+  }
+
   showProgress(): void {
     const share = this.doneShare === undefined ? '' : `${Math.floor(this.doneShare * 100)}%: `
     this.replaceLine(share + this.summary())
@@ -233,7 +244,12 @@ class Tally {
     if (existing > 0) for (const line of existedNote) this.note(line)
     if (failure === undefined || created + existing + refused > 0) {
       const counts = { createdCount: created, existingCount: existing, refusedCount: refused }
-      const isPrinted = await out.printDocument({ ...counts, dryRun: given.dryRun === true })
+      const { blankTimeCount } = this
+      const isPrinted = await out.printDocument({
+        ...counts,
+        ...(blankTimeCount > 0 && { blankTimeCount }),
+        dryRun: given.dryRun === true,
+      })
       if (!isPrinted) out.line(this.summary())
     }
     if (failure !== undefined) reportFailure(failure)
@@ -242,8 +258,9 @@ class Tally {
 
   private summary(): string {
     const { created, existing, refused } = this.counts
-    if (this.session.given.dryRun) return `${created} valid, ${refused} refused (dry run)`
-    return `${created} created, ${existing} existed, ${refused} refused`
+    const blank = this.blankTimeCount > 0 ? `; ${this.blankTimeCount} with a blank time` : ''
+    if (this.session.given.dryRun) return `${created} valid, ${refused} refused${blank} (dry run)`
+    return `${created} created, ${existing} existed, ${refused} refused${blank}`
   }
 
   private replaceLine(text: string): void {

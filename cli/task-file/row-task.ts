@@ -34,6 +34,8 @@ export interface RowTask {
   /** The request id that 0.6.0 gave the row. It may be the same. */
   readonly formerRequestId: string
   readonly roughBytes: number
+  /** The column whose blank cell makes the task due at once, if there is one. */
+  readonly blankTimeColumn?: string | undefined
 }
 
 /** An error in a command-line option. It ends the run, because every row would be refused. */
@@ -56,14 +58,13 @@ export async function parseRowDefaults(
   }
 }
 
+const dueTimeKeys = ['at', 'in']
+
 /**
  * Sets of mutually exclusive options. If a row has one option of a set, the command line's values
  * for that whole set are ignored.
  */
-const alternatives = [
-  ['at', 'in'],
-  ['url', 'message', 'worker'],
-]
+const alternatives = [dueTimeKeys, ['url', 'message', 'worker']]
 
 /**
  * Builds a row's task and request id. For a bad cell it throws a UsageError that names the column.
@@ -80,7 +81,8 @@ export async function buildRowTask(
   joinDueColumns(cells, columns, read)
   const { data, ...written } = mergeOptions(base.values, read.values)
   const values = { ...written }
-  if ((values['at'] ?? values['in']) === undefined) warnOfUnreadTime(cells, columns, notation)
+  const isDueAtOnce = (values['at'] ?? values['in']) === undefined
+  if (isDueAtOnce) warnOfUnreadTime(cells, columns, notation)
   if (data !== undefined && read.payload.size > 0) {
     const what = `it has "${read.columnOf.get('--data')}" and columns for the payload`
     throw new UsageError(what, 'a task has one payload', 'drop one of them')
@@ -110,7 +112,8 @@ export async function buildRowTask(
   const mayLeaveNoTask = replaces || Boolean(task.dedupe)
   const requestId = mayLeaveNoTask ? formerRequestId : hashByMeaning({ salt, values, payload })
   const roughBytes = Buffer.byteLength(JSON.stringify(values)) + (task.payload?.length ?? 0)
-  return { task, requestId, formerRequestId, roughBytes }
+  const blankTimeColumn = isDueAtOnce ? read.blankTimeColumn : undefined
+  return { task, requestId, formerRequestId, roughBytes, blankTimeColumn }
 }
 
 function mergeOptions(base: Readonly<Values>, own: Readonly<Values>): Values {
@@ -163,6 +166,8 @@ interface ParsedRow {
   /** Maps each member of the payload to its value, and to the column that it came from. */
   readonly payload: Map<string, { readonly column: string; readonly value: unknown }>
   readonly notation: Notation
+  /** The first column for the due time whose cell is blank. */
+  blankTimeColumn?: string
 }
 
 const formatPayload = ({ payload }: ParsedRow): string =>
@@ -186,17 +191,23 @@ function readCells(cells: Cells, columns: Columns, read: ParsedRow): void {
       read.payload.set(column.name, { column: name, value: converted })
     } else if (column.type === 'option' && !isBlank(value)) {
       readOption({ name, column }, value, read)
+    } else if (column.type === 'option' && dueTimeKeys.includes(column.key)) {
+      read.blankTimeColumn ??= name
     }
   }
 }
 
 /** Reads the two cells of --at-columns as one cell of the column `at`. */
-function joinDueColumns(cells: Cells, columns: Columns, { values, columnOf }: ParsedRow): void {
+function joinDueColumns(cells: Cells, columns: Columns, read: ParsedRow): void {
+  const { values, columnOf } = read
   const names = columns.findDueColumns(cells.map(([name]) => name))
   const texts = names.map((name) =>
     parseTextCell(name, cells.find(([one]) => one === name)?.[1] ?? ''),
   )
-  if (texts.every(isBlank)) return
+  if (texts.every(isBlank)) {
+    if (names.length > 0) read.blankTimeColumn ??= names.join(' + ')
+    return
+  }
   const empty = names[texts.indexOf('')]
   if (empty !== undefined) {
     throw new UsageError(`${empty}: is empty`, 'a due time has a date and a time', 'fill it in')
