@@ -17,6 +17,7 @@ from schedd._callbacks import get_logger
 from schedd._durations import parse_duration
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._jobs.app import App
+from schedd._jobs.console_log import log_to_console
 from schedd._jobs.reloader import is_reloaded, run_with_reloads
 from schedd._settings import check_duration
 from schedd._worker.blocking import Worker
@@ -57,8 +58,7 @@ def work(app: App, given: Mapping[str, Any], command: Sequence[str]) -> None:
 
     `given` holds the parsed options of `add_options`. `command` starts this program again.
     """
-    # basicConfig does nothing if the application has already configured logging.
-    logging.basicConfig(level="INFO", format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+    log_to_console()
     if given["log_level"]:
         logging.root.setLevel(given["log_level"].upper())
     if is_job_process():
