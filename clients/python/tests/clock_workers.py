@@ -29,6 +29,7 @@ from schedd import (
     Retry,
     RetryAfter,
     SchedulerError,
+    Worker,
     WorkerTask,
     chain,
     current_task,
@@ -333,6 +334,53 @@ class WorkersTest(unittest.TestCase):
         failure = self.failure_of(short.enqueue(1))
         self.assertEqual(failure.error_type, "InvalidResult")
         self.assertEqual(failure.end_reason, "PERMANENT_ERROR")
+
+    def test_a_generator_function_fails_for_good(self) -> None:
+        def plain() -> Any:
+            yield
+
+        async def streaming() -> Any:
+            yield
+
+        def many(items: list[int]) -> Any:
+            yield
+
+        def handle(task: WorkerTask) -> Iterator[None]:
+            yield
+
+        handles = [self.app.job(one).enqueue() for one in (plain, streaming)]
+        handles.append(self.app.batch_job(size=1, wait="1s")(many).enqueue(1))
+        returning = self.app.job(name="returning")(lambda: plain()).enqueue()
+        self.work()
+        for failure in map(self.failure_of, handles):
+            self.assertEqual(failure.end_reason, "PERMANENT_ERROR")
+            self.assertIn("is a generator function", failure.message)
+        tasks = self.app.client.tasks
+        self.assertEqual(tasks.wait(returning.id).state, "COMPLETED")
+        with Worker(self.app.client, {"bare": handle}, queues=[self.name]):
+            bare = tasks.create(worker="bare", queue=self.name)
+            self.assertEqual(tasks.wait(bare.task_id).state, "FAILED")
+
+    def test_waits_leave_room_to_enqueue_and_all_get_their_results(self) -> None:
+        job = self.app.job(name="awaited")(lambda: "done")
+
+        async def follow(task_id: str) -> None:
+            async for _ in job.async_handle(task_id).watch():
+                pass
+
+        async def serve() -> list[object]:
+            ids = [one.id for one in await self.app.aenqueue_many([job.prepare()] * 300)]
+            results = asyncio.gather(*(job.async_handle(one).result(WAIT) for one in ids))
+            watches = asyncio.gather(*map(follow, ids))
+            # Behind five rounds of long polls, a call would outlast its timeout.
+            for _ in range(3):
+                await job.aenqueue()
+            await asyncio.to_thread(self.work)
+            await asyncio.gather(watches, results)
+            await self.app.async_client.close()
+            return list(results.result())
+
+        self.assertEqual(asyncio.run(serve()), ["done"] * 300)
 
     def test_slow_jobs_take_only_the_slots_of_their_own_pool(self) -> None:
         began: queue.SimpleQueue[int] = queue.SimpleQueue()

@@ -93,6 +93,10 @@ class Transport:
             if connection is not None:
                 self._release(endpoint, connection, response is not None and response.is_reusable)
 
+    def take_wait_turn(self, ends: float) -> contextlib.AbstractContextManager[float]:
+        """Each thread has a connection of its own, so a long poll neither queues nor shortens."""
+        return contextlib.nullcontext(1.0)
+
     def close(self) -> None:
         self.is_closed = True
         self._drop_idle()

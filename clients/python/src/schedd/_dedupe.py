@@ -7,6 +7,7 @@ from typing import Any, TypeVar, Union, cast
 
 from schedd._async.once import AsyncOnce
 from schedd._async.stores import AsyncStore
+from schedd._generators import is_generator_function, refuse_generator
 from schedd._sync.once import Once
 from schedd._sync.stores import Store
 from schedd._worker.task import WorkerTask
@@ -31,6 +32,8 @@ def dedupe(
         scope: A prefix for the store's keys. Set it if namespaces or clusters share a store.
         wait_timeout: How long an attempt waits for another attempt that is still running.
     """
+    if is_generator_function(handler):
+        return lambda _: refuse_generator(handler)
     if inspect.iscoroutinefunction(store.once):
         return AsyncOnce(cast(Any, handler), cast(Any, store), scope, wait_timeout).run
     if inspect.iscoroutinefunction(handler):

@@ -6,6 +6,7 @@ import socket
 import ssl
 import weakref
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable
+from contextlib import AbstractAsyncContextManager
 from typing import Any, NamedTuple, Optional, TypeVar, Union
 
 from schedd._addresses import SilentAddresses
@@ -20,11 +21,13 @@ from schedd._http import (
     ResponseParser,
 )
 from schedd._tls import TlsContext
+from schedd._wait_turns import WAITS_MAX, WaitTurns
 
 T = TypeVar("T")
 
 # Calls beyond this limit wait for a free connection, and the wait counts towards their timeout.
-CONNECTIONS_MAX = 100
+# Long polls never take the last 50.
+CONNECTIONS_MAX = WAITS_MAX + 50
 
 sleep = asyncio.sleep
 Interruption = asyncio.CancelledError
@@ -112,6 +115,7 @@ class _Pool:
         self._loop = loop
         self._expiry: Optional[asyncio.TimerHandle] = None
         self.slots = asyncio.Semaphore(CONNECTIONS_MAX)
+        self.wait_turns = WaitTurns()
         self.idle: list[tuple[float, _Connection]] = []
 
     def add_idle(self, connection: _Connection) -> None:
@@ -185,6 +189,10 @@ class AsyncTransport:
                 # Trying them one by one would take longer than a lease lasts.
                 pool.drop_idle()
             raise NoAnswer(error, was_sent=was_sent) from error
+
+    def take_wait_turn(self, ends: float) -> AbstractAsyncContextManager[float]:
+        """Surrounds a long poll. It yields the share of its usual length that the poll may last."""
+        return self._pool().wait_turns.take(ends)
 
     async def close(self) -> None:
         self.is_closed = True

@@ -16,6 +16,7 @@ from schedd._async.runtime import await_fully
 from schedd._blocking import resolve_result
 from schedd._callbacks import get_logger
 from schedd._errors import invalid_argument
+from schedd._generators import refuse_generator
 from schedd._jobs.calls import tracking_id_of
 from schedd._outcomes import AttemptAborted, RetryAfter, Snooze
 from schedd._raised import unwrap_frozen
@@ -127,6 +128,8 @@ class Invoker:
 
     def invoke(self, function: Callable[..., Any], run: JobRun) -> Any:
         """Returns the function's result or, if it is async, a coroutine for it."""
+        role = "the failure handler of " if run.kind == "failure" else ""
+        refuse_generator(function, f"{role}the job {run.job}")
         steps = run.task._steps
 
         def call() -> Any:

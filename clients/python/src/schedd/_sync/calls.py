@@ -94,15 +94,24 @@ class Calls:
     def poll(self, path: str, fields: Json, seconds: float, ends: float) -> Json:
         """Makes one long poll. If no node has room for it, it keeps asking until `ends`."""
         while True:
-            timeout = encode(timedelta, timedelta(milliseconds=round(seconds * 1000)), "timeout")
             try:
-                return self.read(path, {**fields, "timeout": timeout}, wait=seconds)
+                with self.transport.take_wait_turn(ends) as share:
+                    wait = min(seconds, POLL_SECONDS_MAX * share, _choose_poll_seconds(ends))
+                    span = timedelta(milliseconds=round(wait * 1000))
+                    timeout = encode(timedelta, span, "timeout")
+                    return self.read(path, {**fields, "timeout": timeout}, wait=wait)
             except SchedulerError as error:
                 pause = max(error.retry_after.total_seconds(), REFUSED_PAUSE_SECONDS_MIN)
                 if error.code != "OVERLOADED" or monotonic() + pause >= ends:
                     raise
             sleep(pause)
             seconds = _choose_poll_seconds(ends)
+
+    def follow(self, path: str, fields: Json) -> Json:
+        """Makes one long poll for the next change of a task's log."""
+        with self.transport.take_wait_turn(monotonic() + WAIT_MAX.total_seconds()) as share:
+            wait = round(POLL_SECONDS_MAX * share, 3)
+            return self.read(path, {**fields, "wait": f"{wait}s"}, wait)
 
     def _try(self, call: Call, retries: Retries) -> Json:
         endpoint = retries.endpoint

@@ -16,6 +16,7 @@ from typing import Generic, Optional, TypeVar, Union
 from schedd._blocking import run_handler, run_shielded, sleep
 from schedd._sync.stores import Store
 from schedd._callbacks import get_logger
+from schedd._generators import refuse_generator
 from schedd._receiver.answer import (
     Response,
     build_response,
@@ -125,6 +126,7 @@ class Receiver(Generic[Context]):
             pause = min(2 * pause, POLL_SECONDS_MAX)
 
     def _work(self, delivery: Delivery, context: Context) -> Done:
+        refuse_generator(self._handler)
         timed = replace(delivery, deadline=time.monotonic() + self._work_seconds)
         with process_span("process", delivery.headers, {"schedd.task.id": delivery.task_id}):
             returned = run_handler(lambda: self._handler(timed, context), self._work_seconds)

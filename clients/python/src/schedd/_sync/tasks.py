@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Optional
 
 from schedd._sync.batches import Batches
-from schedd._sync.calls import POLL_SECONDS_MAX, Calls, new_request_id, split_into_polls, view
+from schedd._sync.calls import Calls, new_request_id, split_into_polls, view
 from schedd._batch import build_task_items, encode_new_task
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskChanges, TaskFields
@@ -143,14 +143,14 @@ class Tasks:
         fields: Json = {}
         seen = None
         while True:
-            answer = self._calls.read(path, fields, POLL_SECONDS_MAX if fields else 0)
+            answer = (self._calls.follow(path, fields) if fields else self._calls.read(path))
             update = decode(TaskUpdate, answer)
             if update.lines or update.ended or seen != (update.state, update.progress):
                 yield update
             if update.ended:
                 return
             seen = (update.state, update.progress)
-            fields = {"cursor": answer.get("cursor"), "wait": f"{POLL_SECONDS_MAX}s"}
+            fields = {"cursor": answer.get("cursor")}
 
     def explain(self, task_id: str) -> builtins.list[Explanation]:
         """Returns the reasons why the task has or has not run."""

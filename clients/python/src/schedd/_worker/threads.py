@@ -12,6 +12,7 @@ from typing import Any, NamedTuple, Optional, TypeVar
 
 from schedd._async.runtime import await_fully
 from schedd._callbacks import get_logger
+from schedd._generators import refuse_generator
 from schedd._worker.task import current_batch
 
 T = TypeVar("T")
@@ -88,6 +89,7 @@ async def call_handler(
     handler: Callable[[T], object], argument: T, threads: HandlerThreads
 ) -> object:
     """Calls the handler of the running tasks: a coroutine on this loop, a function in a thread."""
+    refuse_generator(handler)
     is_coroutine = inspect.iscoroutinefunction(handler)
     returned = (
         handler(argument) if is_coroutine else await _run_in_thread(handler, argument, threads)

@@ -11,6 +11,7 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 
 from schedd import NonRetryableError, Snooze, WorkerTask
+from schedd._generators import refuse_generator
 from schedd._jobs.middleware import forbids_retry
 from schedd._raised import format_stack
 from schedd._worker.handlers import handler_name_of
@@ -29,6 +30,7 @@ class TaskRun:
     def call(self) -> Any:
         try:
             self._start()
+            refuse_generator(self._result.task.func, f"the task {self._result.task.module_path}")
             value = self._result.task.call(*self._args, **self._result.kwargs)
             # The worker does not trust a function that has looked at its stop signal (CLIENT-25).
             if self._attempt._stop.was_read:

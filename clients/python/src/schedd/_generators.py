@@ -1,0 +1,22 @@
+"""Refuses handlers that are generator functions.
+
+Calling one runs none of its code, so its task would complete although nothing was done.
+"""
+
+import inspect
+
+from schedd._outcomes import NonRetryableError
+
+
+def is_generator_function(handler: object) -> bool:
+    """An ordinary function that returns a generator has run, and does not count."""
+    calls = (handler, getattr(type(handler), "__call__", None))  # noqa: B004
+    return any(inspect.isgeneratorfunction(one) or inspect.isasyncgenfunction(one) for one in calls)
+
+
+def refuse_generator(handler: object, what: str = "the handler") -> None:
+    if is_generator_function(handler):
+        raise NonRetryableError(
+            f"{what} is a generator function, so calling it would run none of its code: "
+            "use an ordinary function, which may loop over the generator"
+        )
