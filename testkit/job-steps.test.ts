@@ -45,6 +45,63 @@ test('a waiting job holds no slot and no limit, and outlasts its maximum age', a
   assert.equal(Math.round(await held.result()), 16)
 })
 
+test('the timers of steps follow real time under fake timers', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  let passCount = 0
+  const ask = job('ask', {
+    async run(_: void, { step }) {
+      // The later passes wait for this outcome in vain, as after a deploy that has removed it.
+      const removed = passCount++ === 0 ? ['removed'] : []
+      await Promise.all(['a', 'b'].map((name) => step.run(name, () => name)))
+      await Promise.all([...removed, 'c'].map((name) => step.run(name, () => name)))
+      const answer = step.waitFor('answer', { timeout: '3d' }).then(() => 'timed out')
+      await Promise.race([answer, step.sleep('reminder', '1d')])
+      return await answer
+    },
+  })
+  const { clock } = await working(t, ask)
+  const handle = await ask.enqueue()
+  await clock.advance('4d')
+  assert.equal(passCount, 3)
+  assert.equal(await handle.result(), 'timed out')
+})
+
+test('a step warns once for each job of options that it does not know, and goes on', async (t) => {
+  const mail = job('mail', { run() {} })
+  const inngest = { timeout: '1h', event: 'order/approved', if: 'data.ok' }
+  const order = job('order', {
+    async run(_: void, { step, task }) {
+      await step.waitFor('approval', inngest)
+      const misspelt = { timeout: '1h', shema: {} }
+      await step.waitFor('payment', misspelt)
+      const stray = { id: `mail-${task.taskId}`, retries: 3 }
+      return (await step.enqueue('mail', mail.with(), stray)).id
+    },
+  })
+  const { schedd, clock } = await startRecordingCluster(t, { shards: 2 })
+  const warnings: string[] = []
+  await schedd.work(application({ name: 'shop', jobs: [mail, order] }), {
+    log: (level, message) => void (level === 'WARNING' && warnings.push(message)),
+  })
+  const handles = [await order.enqueue(), await order.enqueue()]
+  await clock.advance('3h')
+  for (const handle of handles) assert.equal(await handle.result(), `mail-${handle.id}`)
+  assert.deepEqual(
+    warnings.map((text) =>
+      /^the step (\w+) of the job order ignores (.*), which/.exec(text)?.slice(1),
+    ),
+    [
+      ['approval', 'event, if'],
+      ['payment', 'shema'],
+      ['mail', 'retries'],
+    ],
+  )
+  assert.match(
+    warnings[0] ?? '',
+    /Inngest's event: .*handle\.signal.*Inngest's if: .*choose the job/,
+  )
+})
+
 test('a batch that takes a step fails at once, and is told why', async (t) => {
   const mail = job('mail', {
     batch: { size: 1, wait: '1s' },

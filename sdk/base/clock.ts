@@ -24,7 +24,21 @@ export interface Timer {
 /** Calls `act` after a delay. A simulation supplies a function that uses its virtual time. */
 export type StartTimer = (delayMs: number, act: () => void) => Timer
 
+/**
+ * Follows real time even in a test with fake timers, which would otherwise wait for a pass that
+ * never ends. Those can replace every `setTimeout` before this module loads, so it waits for a
+ * shared cell instead. Such a wait does not keep the process alive, but a worker does.
+ */
 export const startTimer: StartTimer = (delayMs, act) => {
-  const timer = setTimeout(act, delayMs)
-  return { cancel: () => clearTimeout(timer) }
+  const cell = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  let isCancelled = false
+  void Promise.resolve(Atomics.waitAsync(cell, 0, 0, delayMs).value).then(() => {
+    if (!isCancelled) act()
+  })
+  return {
+    cancel() {
+      isCancelled = true
+      Atomics.notify(cell, 0)
+    },
+  }
 }

@@ -5,9 +5,12 @@
 //       fails or waits therefore never causes its neighbours to run twice.
 //   CLIENT-47. A step that waits, or that will be retried, halts only its own branch. The pass goes
 //       on until no other branch can take a step.
+//
+// The pass lends its worker's slot while it waits for branches that may not exist (CLIENT-60).
 
 import type { Timer } from '../base/clock.ts'
 import { Suspension } from '../worker/worker-outcomes.ts'
+import type { LendableSlot } from '../worker/worker-slots.ts'
 import type { Grace, StepOrder, Ticket } from './step-order.ts'
 
 /** What a step returns if the handler must not continue from it in this pass. */
@@ -18,6 +21,7 @@ export class StepFlow {
   failure: { readonly error: unknown } | undefined
   readonly #order: StepOrder
   readonly #grace: Grace
+  readonly #slot: LendableSlot | undefined
   #busyCount = 0
   #hasHaltedBranch = false
   #isStopped = false
@@ -26,9 +30,10 @@ export class StepFlow {
   #finish: (() => void) | undefined
   #reject: ((error: unknown) => void) | undefined
 
-  constructor(order: StepOrder, grace: Grace) {
+  constructor(order: StepOrder, grace: Grace, slot: LendableSlot | undefined) {
     this.#order = order
     this.#grace = grace
+    this.#slot = slot
   }
 
   /** Calls the handler, and settles as its attempt has to. */
@@ -72,6 +77,11 @@ export class StepFlow {
     return outcome.value as T
   }
 
+  /** Returns true if a step's function may run now, or else whether it may after a wait. */
+  takeSlotBack(): true | Promise<boolean> {
+    return this.#slot?.takeBack(this.#grace.ms) ?? true
+  }
+
   /** Ends the attempt with this error, once the other branches have gone as far as they can. */
   failBranch(error: unknown): typeof unsettled {
     this.failure ??= { error }
@@ -91,8 +101,10 @@ export class StepFlow {
     if (this.#finish !== undefined && this.failure === undefined) this.#finish()
     else if (this.#finish !== undefined || this.#isStopped) this.#end()
     else if (this.#hasHaltedBranch && !this.#order.mayHaveBranches) this.#end()
-    else if (this.#hasHaltedBranch)
+    else if (this.#hasHaltedBranch) {
       this.#graceTimer = this.#grace.startTimer(this.#grace.ms, () => this.#end())
+      this.#slot?.lend()
+    }
   }
 
   #end(): void {

@@ -26,6 +26,7 @@ import type { AfterJson } from './standard-schema.ts'
 import { convertRefusal, rebuildStepError, rememberErrorClass } from './step-errors.ts'
 import { StepFlow, unsettled } from './step-flow.ts'
 import { hasEnded, StepJournal, type StepKind, type StoredStep } from './step-journal.ts'
+import { findUnknownOptions, formatUnknownOptions, type StepMethod } from './step-options.ts'
 import { StepOrder, type Ticket } from './step-order.ts'
 import { type SavedStep, StepStore } from './step-store.ts'
 import {
@@ -38,8 +39,10 @@ import {
 } from './step-types.ts'
 
 interface JobWithSteps {
+  readonly name: string
   readonly client: SchedulerClient
   readonly declaration: Declaration
+  readonly warnOnce: (subject: string, message: string) => void
   readonly startTimer?: StartTimer
 }
 
@@ -51,6 +54,8 @@ type Act<T> = (name: string, stored: StoredStep | undefined) => Promise<T | type
 
 /** A longer grace would hold a worker's slot longer in each pass of a job with parallel steps. */
 const graceMsMax = 1_000
+/** This is the shortest snooze. It is for a pass that has not got its slot back (CLIENT-61). */
+const noSlotSnoozeMs = 1_000
 /** The server stores no more than this. */
 const resultBytesMax = 256 * 1024
 const errorCharsMax = 512
@@ -75,7 +80,7 @@ export class StepRunner implements Steps {
     this.#assigned = assigned
     this.#journal = new StepJournal(assigned?.steps ?? [])
     this.#order = new StepOrder(this.#journal, grace)
-    this.#flow = new StepFlow(this.#order, grace)
+    this.#flow = new StepFlow(this.#order, grace, assigned?.slot)
     this.#store = new StepStore(job.client, context, {
       acceptsSequence: assigned?.acceptsStepSequence === true,
       onStored: () => this.#renewAttempts(),
@@ -99,7 +104,12 @@ export class StepRunner implements Steps {
     }
   }
 
-  run<T>(given: string, work: (step: RunningStep) => T): Promise<AfterJson<Awaited<T>>> {
+  run<T>(
+    given: string,
+    work: (step: RunningStep) => T,
+    stray?: unknown,
+  ): Promise<AfterJson<Awaited<T>>> {
+    this.#warnOfOptions('run', given, stray)
     return this.#take(given, 'RUN', async (name, stored) => {
       const isDone = stored?.state === 'STEP_STATE_COMPLETED'
       const attemptNumber = (stored?.attemptCount ?? 0) + 1
@@ -109,7 +119,8 @@ export class StepRunner implements Steps {
     })
   }
 
-  sleep(given: string, until: Duration | Date): Promise<void> {
+  sleep(given: string, until: Duration | Date, stray?: unknown): Promise<void> {
+    this.#warnOfOptions('sleep', given, stray)
     return this.#take<void>(given, 'SLEEP', async (name, stored) => {
       if (stored !== undefined) return undefined
       const time =
@@ -122,6 +133,7 @@ export class StepRunner implements Steps {
   }
 
   waitFor<Value>(given: string, options: WaitForOptions<Value>): Promise<Value | undefined> {
+    this.#warnOfOptions('waitFor', given, options)
     return this.#take<Value | undefined>(given, 'SIGNAL', async (name, stored) => {
       if (options?.timeout === undefined)
         throw new InvalidStep(name, "it needs a timeout, as in { timeout: '3d' }")
@@ -137,7 +149,8 @@ export class StepRunner implements Steps {
     })
   }
 
-  call<Result>(given: string, job: Member<Result>): Promise<Result> {
+  call<Result>(given: string, job: Member<Result>, stray?: unknown): Promise<Result> {
+    this.#warnOfOptions('call', given, stray)
     return this.#take<Result>(given, 'CALL', async (name, stored) => {
       const planned = readPlan(name, job)
       if (stored === undefined) {
@@ -155,11 +168,24 @@ export class StepRunner implements Steps {
     job: Member<Result>,
     options: StepEnqueueOptions = {},
   ): Promise<JobHandle<Result>> {
+    const unknown = this.#warnOfOptions('enqueue', given, options)
     return this.#take(given, 'ENQUEUE', async (name, stored) => {
       const planned = readPlan(name, job)
-      const taskId = stored?.taskId ?? (await this.#store.createTask(name, planned, options))
+      const known = unknown.length === 0 ? options : omitFields(options, unknown)
+      const taskId = stored?.taskId ?? (await this.#store.createTask(name, planned, known))
       return planned.handle(taskId)
     })
+  }
+
+  /** Returns the names of the options that the step does not know. */
+  #warnOfOptions(method: StepMethod, given: string, options: unknown): string[] {
+    const names = findUnknownOptions(method, options)
+    if (names.length > 0) {
+      const step = `the step ${given} of the job ${this.#job.name}`
+      const message = `${step} ${formatUnknownOptions(method, names)}`
+      this.#job.warnOnce(`step.${method} ${names.toSorted().join()}`, message)
+    }
+    return names
   }
 
   #take<T>(given: string, kind: StepKind, act: Act<T>): Promise<T> {
@@ -195,8 +221,12 @@ export class StepRunner implements Steps {
       if (stored?.state === 'STEP_STATE_WAITING') return unsettled
       if (hasEnded(stored)) await this.#order.awaitTurn(ticket, stored.position)
       else {
+        // Without a wait, the function begins in the turn in which the handler has asked for it.
+        const isBack = kind !== 'RUN' || this.#flow.takeSlotBack()
+        const hasSlot = isBack === true || (await isBack)
         findWatch(this.#context).signal.throwIfAborted()
         this.#context.stopping.throwIfAborted()
+        if (!hasSlot) throw new Snooze(noSlotSnoozeMs)
       }
       if (stored?.state === 'STEP_STATE_FAILED') throw rebuildStepError(stored)
       return await act(name, stored)
@@ -304,6 +334,10 @@ async function readSignal<Value>(
     name,
     `its result does not fit: ${violationsText(checked.violations)}; ${fix}`,
   )
+}
+
+function omitFields(options: object, names: readonly string[]): object {
+  return Object.fromEntries(Object.entries(options).filter(([name]) => !names.includes(name)))
 }
 
 function readPlan<Result>(name: string, job: Member<Result>): Planned<Result> {

@@ -22,6 +22,7 @@ import {
 } from './worker-outcomes.ts'
 import { AttemptOutput, createLog, formatLogValue } from './worker-output.ts'
 import { addWatchedSignal, ControllerWatch, type SignalWatch } from './worker-signal.ts'
+import type { LendableSlot } from './worker-slots.ts'
 import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 /**
@@ -67,6 +68,7 @@ export type Assigned = Pick<
 > & {
   /** Tells the worker that a stored step has made this attempt count as the first. */
   readonly renewAttempts: () => void
+  readonly slot?: LendableSlot | undefined
 }
 
 export type Handlers = Readonly<Record<string, WorkerHandler<never> & HandlerTraits>>
@@ -78,6 +80,8 @@ export interface Reporting {
   readonly overdue: (reason: AttemptAborted) => void
   /** It never throws. */
   readonly failed: (error: unknown, attempt: FailedAttempt) => void
+  /** Without it, the attempt keeps its slot until it ends. */
+  readonly slot?: LendableSlot
 }
 
 export class WorkerAttempt {
@@ -116,6 +120,10 @@ export class WorkerAttempt {
 
   get shard(): number {
     return this.assignment.task?.shard ?? 0
+  }
+
+  get handlerName(): string {
+    return this.assignment.task?.target?.worker?.handler ?? ''
   }
 
   get name(): string {
@@ -188,14 +196,15 @@ export class WorkerAttempt {
     const shown = setTimeout(report.started, reportRunningAfterMs)
     this.onOverdue = report.overdue
     try {
-      const handler = findHandler(handlers, this.assignment.task?.target?.worker?.handler ?? '')
+      const handler = findHandler(handlers, this.handlerName)
       refuseGenerator(handler, NonRetryableError)
       const task = toWorkerTask(this.assignment, handler)
       const context = this.createContext(report.progress)
       const result = await inProcessSpan(
         () => describeProcessSpan(task, context),
         () =>
-          handler.runAssigned?.(task, context, this.describeAssigned()) ?? handler(task, context),
+          handler.runAssigned?.(task, context, this.describeAssigned(report)) ??
+          handler(task, context),
       )
       const seenStop = this.watch.wasRead && !handler.throwsIfStopped ? this.abortReason : undefined
       // A handler that has read its signal may have returned early, so this is not a success
@@ -262,7 +271,7 @@ export class WorkerAttempt {
     })
   }
 
-  private describeAssigned(): Assigned {
+  private describeAssigned({ slot }: Reporting): Assigned {
     const {
       inputForm,
       mayIgnoreFields,
@@ -282,6 +291,7 @@ export class WorkerAttempt {
       acceptsStepSequence,
       acceptsSignalWaits,
       renewAttempts,
+      slot,
     }
   }
 

@@ -3,7 +3,8 @@
 // credits, each of which allows one task assignment. worker-leases.ts watches its leases, and
 // worker-reporter.ts delivers its outcomes.
 //   CLIENT-11. A worker runs at most `concurrency` attempts. Together with the results that no
-//       node has accepted, it holds at most twice as many.
+//       node has accepted, it holds at most twice as many. Attempts that have lent their slots do
+//       not count (CLIENT-60).
 
 import { setMaxListeners } from 'node:events'
 import { guardCallback } from '../base/callbacks.ts'
@@ -41,6 +42,7 @@ import type { StopOptions, WorkerHealth, WorkerOptions } from './worker-types.ts
 import { WorkerLeases } from './worker-leases.ts'
 import { addReason } from './worker-readiness.ts'
 import { WorkerReporter } from './worker-reporter.ts'
+import { lentPerSlotMax, WorkerSlots } from './worker-slots.ts'
 
 export const concurrencyDefault = 10
 export const concurrencyMax = 10_000
@@ -119,6 +121,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
+  private readonly slots: WorkerSlots
   /**
    * The finished attempts for whose results the next task may be waiting. While all slots have one,
    * the worker asks for nothing, which keeps the order exact for a worker with one slot.
@@ -165,6 +168,9 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.onError = options.onError && guardCallback('onError', options.onError.bind(options))
     this.onHandlerError = guardCallback('onHandlerError', options.onHandlerError ?? logFailure)
     this.concurrency = concurrency
+    // A node refuses a worker that reconnects with more than twice `concurrencyMax` leases.
+    const lentMax = Math.min(lentPerSlotMax * concurrency, concurrencyMax - concurrency)
+    this.slots = new WorkerSlots(concurrency, lentMax, () => this.giveCredit())
     this.workerId = options.workerId ?? newWorkerId()
     this.hasUniqueId = options.workerId === undefined
     this.cluster =
@@ -357,8 +363,9 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private giveCredit(): void {
     // Without a stream, credits would be counted but never sent. The next welcome offers the slots.
     if (this.stream === undefined || this.keepingSlots.size >= this.concurrency) return
-    const free = this.concurrency - this.running
-    const room = Math.min(free, 2 * this.concurrency - this.attempts.size) - this.credits
+    const { freeCount, lentCount } = this.slots
+    const heldCount = this.attempts.size - lentCount
+    const room = Math.min(freeCount, 2 * this.concurrency - heldCount) - this.credits
     if (this.state !== 'running' || room <= 0) return
     this.credits += room
     this.stream.write({ credit: { count: room } })
@@ -370,7 +377,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     if (this.attempts.has(attempt.name)) return
     this.attempts.set(attempt.name, attempt)
     this.leases.add(attempt)
-    if (this.state !== 'running' || this.running >= this.concurrency) {
+    if (this.state !== 'running' || this.slots.freeCount <= 0) {
       attempt.outcome = { released: {} }
       this.reporter.reportOutcome(attempt)
     } else if (attempt.lostWorkerCount > 0) this.runSuspect(attempt)
@@ -396,15 +403,18 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   private async run(attempt: WorkerAttempt, delayMs = 0): Promise<void> {
     this.running += 1
+    const slot = this.slots.enter(attempt.handlerName)
     const { handlers } = this.options as { handlers: object }
     const reporting: Reporting = {
       started: () => this.reporter.report(attempt, 'started', { started: {} }),
       progress: (progress) => this.reporter.report(attempt, 'progress', { progress }),
       overdue: (reason) => this.reportOverdueHandler(attempt, reason),
       failed: this.onHandlerError,
+      slot,
     }
     const outcome = await attempt.run(handlers as Handlers, reporting, delayMs)
     this.running -= 1
+    slot.leave()
     this.overlapping.delete(attempt)
     // `stop` has abandoned this handler, and has already set the attempt's outcome.
     if (attempt.outcome !== undefined) return

@@ -125,6 +125,10 @@ func (a *attempt) run(values context.Context) {
 		a.release()
 		return
 	}
+	if a.job.steps.slot = w.lender.enter(cmp.Or(a.job.Task.Target.Worker, &WorkerTarget{}).Handler); a.job.steps.slot == nil {
+		a.release()
+		return
+	}
 	ctx, abort := context.WithCancelCause(values)
 	defer abort(nil)
 	defer context.AfterFunc(w.handling, func() { abort(ErrWorkerStopped) })()
@@ -142,6 +146,7 @@ func (a *attempt) run(values context.Context) {
 	defer context.AfterFunc(ctx, func() { a.watchOverdue(context.Cause(ctx), ended) })()
 	go func() {
 		defer close(ended)
+		defer a.job.steps.slot.leave()
 		outcome = a.handle(ctx)
 	}()
 

@@ -30,7 +30,7 @@ func (w *Worker) runSlot(values context.Context, first *attempt) {
 	s := &slot{worker: w, values: values}
 	w.runningCount.Add(1)
 	defer w.runningCount.Add(-1)
-	free := sync.OnceFunc(func() { <-w.slots })
+	free := sync.OnceFunc(w.lender.freeToken)
 	defer free()
 	inUse, end := context.WithCancel(context.Background())
 	defer end()
@@ -70,7 +70,7 @@ func (a *attempt) sendReport(r *request, isSuccess bool) *Error {
 	w, s := a.worker, a.slotToFill
 	a.slotToFill = nil
 	tries := w.client.newTries()
-	if s != nil && isSuccess && w.leasing.Err() == nil {
+	if s != nil && isSuccess && w.leasing.Err() == nil && !w.lender.owesTokens() {
 		err := s.completeAndLease(tries, *r)
 		if err == nil {
 			return nil

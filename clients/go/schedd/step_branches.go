@@ -7,6 +7,7 @@ package schedd
 import (
 	"bytes"
 	"context"
+	"math"
 	"runtime"
 	"strconv"
 	"sync/atomic"
@@ -50,6 +51,9 @@ func (s *steps) locate(ctx context.Context) (*branch, uint64) {
 		return &branch{parent: own, goroutine: id, isInStep: own.isInStep, isNested: true}, id
 	}
 	if id != own.goroutine && !own.isInStep {
+		if !s.order.mayHaveBranches {
+			s.order.wakeUntil(math.Inf(1))
+		}
 		s.order.hasGoroutines, s.order.mayHaveBranches = true, true
 	}
 	return own, id

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"regexp"
 	"slices"
@@ -33,6 +34,7 @@ type steps struct {
 	assigned       []JobStep
 	watch          *watchedContext
 	restartTimeout func()
+	slot           *heldSlot
 	retryOn        func(error) bool
 	// refusal says why the handler may take no steps. It is empty if it may.
 	refusal string
@@ -74,7 +76,7 @@ func (s *steps) allow(retryOn func(error) bool, isOnce bool) {
 func driveSteps[Out any](ctx context.Context, job *Job, handle func(context.Context) (Out, error)) (Out, error) {
 	s := job.steps
 	s.root.goroutine, s.grace = readGoroutineID(), min(graceMax, cmp.Or(job.Task.AttemptTimeout, time.Hour)/4)
-	s.order.lastGoroutine, s.order.patience = s.root.goroutine, s.grace
+	s.order.lastGoroutine, s.order.patience, s.order.startPatience = s.root.goroutine, s.grace, s.grace/4
 	result, err := callThrough(ctx, nil, nil, handle)
 	s.mutex.Lock()
 	s.endPass(nil)
@@ -178,14 +180,17 @@ func (j *Job) replayOrAct(ctx context.Context, given string, kind StepKind, t *t
 	}
 	// A context that had already ended may only be a leftover, which the function ignores. The
 	// handler's own is not asked, because that would count as a check by the handler (CLIENT-25).
-	wasLive := s.isOrdered() && ctx != context.Context(s.watch) && ctx.Err() == nil
+	wasLive := ctx != context.Context(s.watch) && ctx.Err() == nil
 	s.awaitReplay(t)
+	hasSlot := kind != StepKindRun || s.slot.takeBack(s.watch.inner, s.grace)
 	switch {
 	case s.watch.inner.Err() != nil:
 		return context.Cause(s.watch.inner)
 	case j.worker.leasing.Err() != nil:
 		return ErrWorkerStopped
-	case wasLive && ctx.Err() == context.Canceled:
+	case !hasSlot:
+		return Snooze(time.Second)
+	case wasLive && s.isOrdered() && ctx.Err() == context.Canceled:
 		return &cancelledStep{context.Canceled}
 	}
 	return act(t, name, stored)
@@ -235,7 +240,7 @@ func (s *steps) halt(own *branch, goroutine uint64) error {
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if !s.order.hasGoroutines {
+	if !s.order.hasGoroutines && !s.hasUnclaimedWork() {
 		s.endPass(ErrSuspended)
 	}
 	if !s.isOver {
@@ -265,8 +270,9 @@ func (s *steps) suspendWhenIdle() {
 		return
 	}
 	changeCount, grace := s.changeCount, time.Duration(0)
-	if s.order.mayHaveBranches {
+	if s.order.mayHaveBranches || s.hasUnclaimedWork() {
 		grace = s.grace
+		s.slot.lend()
 	}
 	time.AfterFunc(grace, func() {
 		s.mutex.Lock()
@@ -284,7 +290,7 @@ func (s *steps) endPass(err error) {
 	}
 	s.isOver, s.failure, s.order.patience = true, cmp.Or(s.failure, err), 0
 	s.root.isHalted.Store(err != nil)
-	s.order.wakeFirst()
+	s.order.wakeUntil(math.Inf(1))
 	if s.parked != nil {
 		close(s.parked)
 	}

@@ -4,6 +4,7 @@ package schedd
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -59,8 +60,30 @@ func (s *steps) claim(name string, kind StepKind, t *ticket) (_ string, stored J
 		return name, stored, newStepError(name, invalidStepType, "it is stored with the kind "+was+"; give the new step another name")
 	case stored.hasEnded():
 		s.order.enqueue(t, float64(position))
+		if !s.order.mayHaveBranches {
+			s.order.wakeUntil(float64(s.findFirstUnclaimed()))
+		}
 	}
 	return name, stored, nil
+}
+
+// findFirstUnclaimed returns the position of the next stored outcome that the handler has not asked for,
+// or the number of stored steps. It skips those for which the pass has stopped waiting.
+func (s *steps) findFirstUnclaimed() int {
+	at := max(s.order.firstUnclaimed, s.order.nextPosition)
+	for at < len(s.assigned) && !s.hasUnclaimedOutcome(at, float64(at+1)) {
+		at++
+	}
+	s.order.firstUnclaimed = at
+	return at
+}
+
+// hasUnclaimedWork returns whether the handler has not asked for a step that has ended or is due for its
+// retry. The goroutine that would ask may not have begun yet (CLIENT-62).
+func (s *steps) hasUnclaimedWork() bool {
+	return slices.ContainsFunc(s.assigned, func(step JobStep) bool {
+		return step.State != StepStateWaiting && s.uses[step.Name].count == 0
+	})
 }
 
 // hasUnclaimedOutcome returns whether a step in this range has ended, but has not been asked for.

@@ -2,6 +2,9 @@
 // (CLIENT-46), and begins no new step before the handler has seen all stored outcomes (CLIENT-48).
 // That matters only once the handler takes steps in goroutines of its own. Job.Parallel waits for all
 // its branches, so their order decides nothing.
+//   CLIENT-62. A replay waits for a goroutine or thread that has not begun yet, but only while a stored
+//       outcome is unclaimed. A handler that starts a goroutine and then replays a sleep would
+//       otherwise overtake that goroutine's signal, or end the pass without it.
 
 package schedd
 
@@ -37,6 +40,10 @@ type stepOrder struct {
 	isSettled     bool
 	// patience is how long an outcome waits for an earlier one that the handler has not asked for yet.
 	patience time.Duration
+	// startPatience is the same while no goroutine is known. It is shorter, because a goroutine only has
+	// to begin, and because a handler without any pays it for each step that a deploy has removed.
+	startPatience  time.Duration
+	firstUnclaimed int
 	// hasGoroutines means that the handler has taken a step in a goroutine that it has started itself.
 	hasGoroutines bool
 	// mayHaveBranches means that such a goroutine may be between two steps.
@@ -60,8 +67,15 @@ func (o *stepOrder) dequeue(t *ticket) {
 
 func (o *stepOrder) wakeFirst() {
 	if len(o.queue) > 0 {
+		o.wakeUntil(o.queue[0].position)
+	}
+}
+
+// wakeUntil wakes the steps up to and including this position.
+func (o *stepOrder) wakeUntil(position float64) {
+	for at := 0; at < len(o.queue) && o.queue[at].position <= position; at++ {
 		select {
-		case o.queue[0].wake <- struct{}{}:
+		case o.queue[at].wake <- struct{}{}:
 		default:
 		}
 	}
@@ -112,8 +126,28 @@ func (s *steps) awaitReplay(t *ticket) {
 	}
 }
 
+// awaitGoroutines waits until all earlier outcomes are claimed, or a goroutine shows itself (CLIENT-62).
+// It needs the mutex, and releases it while it waits.
+func (s *steps) awaitGoroutines(t *ticket) {
+	o := &s.order
+	for !o.mayHaveBranches && !s.isOver && o.startPatience >= time.Millisecond && slices.Contains(o.queue, t) {
+		gap := s.findFirstUnclaimed()
+		if gap >= len(s.assigned) || float64(gap) > t.position {
+			return
+		}
+		deadline := time.Now().Add(o.startPatience)
+		s.pause(t.wake, time.After(o.startPatience))
+		if !o.mayHaveBranches && !time.Now().Before(deadline) && gap == s.findFirstUnclaimed() {
+			// A deploy has removed the missing step. Halving bounds the total wait for many such steps.
+			o.startPatience, o.firstUnclaimed = o.startPatience/2, int(t.position+0.5)
+			o.wakeUntil(float64(s.findFirstUnclaimed()))
+		}
+	}
+}
+
 // awaitTurn needs the mutex, and releases it while it waits.
 func (s *steps) awaitTurn(t *ticket, isAnswer bool) {
+	s.awaitGoroutines(t)
 	o, settledTurn, deadline := &s.order, -1, time.Time{}
 	for o.hasGoroutines && slices.Contains(o.queue, t) {
 		if o.queue[0] != t {
@@ -154,8 +188,9 @@ func (s *steps) answer(t *ticket, hasFailed bool) {
 	defer s.mutex.Unlock()
 	s.awaitTurn(t, true)
 	o := &s.order
-	// Other branches had their grace in the pass that this lone sleep or call has ended.
-	wasLoneWait := t.isWait && t.isAlone && t.turn == o.turn
+	// Other branches had their grace in the pass that this lone sleep or call has ended. But a goroutine's
+	// wait may only seem alone, because it has come before the handler's own.
+	wasLoneWait := t.isWait && t.isAlone && t.turn == o.turn && t.goroutine == t.branch.goroutine
 	o.mayHaveBranches = o.hasGoroutines && (o.openCount > 1 || o.mayHaveBranches && !wasLoneWait)
 	o.firstOpenTurn = max(o.firstOpenTurn, t.turn+1)
 	if hasFailed {

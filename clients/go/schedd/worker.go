@@ -85,6 +85,7 @@ type Worker struct {
 	config WorkerConfig
 	// slots holds a token for each task that is asked for, running or being reported.
 	slots    chan struct{}
+	lender   *slotLender
 	attempts sync.WaitGroup
 	hasRun   atomic.Bool
 	// runningCount is the number of attempts that hold a slot.
@@ -174,8 +175,10 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 		}
 	}
 	config.Handlers = handlers
+	slots := make(chan struct{}, config.Concurrency)
 	return &Worker{
-		client: c, config: config, slots: make(chan struct{}, config.Concurrency),
+		client: c, config: config, slots: slots,
+		lender:  &slotLender{tokens: slots, keepers: map[string]bool{}},
 		stalled: make(chan struct{}, config.Concurrency),
 		outage:  &outage{}, suspects: &suspects{}, runsBatches: len(config.Batches) > 0,
 		leasing: newStage(), handling: newStage(), waiting: newStage(), reporting: newStage(),
@@ -258,7 +261,7 @@ func (w *Worker) leaseLoop(values context.Context) error {
 			}()
 		}
 		for range count - len(assignments) {
-			<-w.slots
+			w.lender.freeToken()
 		}
 		// Back off if a poll returns early and empty, as it does on a node that is stopping. The
 		// first pauses are short, because a test cluster also ends polls whenever its clock moves,
@@ -289,12 +292,14 @@ func (w *Worker) takeSlots() int {
 	if w.leasing.Err() != nil {
 		return 0
 	}
-	// Only this goroutine takes slots, so the sends below cannot block.
-	more := min(cap(w.slots)-len(w.slots), leaseTasksMax-1)
-	for range more {
-		w.slots <- struct{}{}
+	for count := 1; count < leaseTasksMax; count++ {
+		select {
+		case w.slots <- struct{}{}:
+		default:
+			return count
+		}
 	}
-	return 1 + more
+	return leaseTasksMax
 }
 
 // poll is a request for up to count tasks.

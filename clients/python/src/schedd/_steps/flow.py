@@ -2,27 +2,36 @@
 
 A step that waits, or that will be retried, halts only its own branch (CLIENT-47). The pass ends
 once no other branch can take a step, and never while one is running or being stored (CLIENT-40).
+It lends its worker's slot while it waits for branches that may not exist (CLIENT-60).
 """
 
+import asyncio
+import sys
 import threading
+from datetime import timedelta
 from typing import Optional
 
 from schedd._clock import monotonic
+from schedd._outcomes import Snooze
 from schedd._steps.effects import Pause, Plan
 from schedd._steps.errors import StepPending
 from schedd._steps.order import StepOrder
 from schedd._steps.tickets import Ticket
+from schedd._worker.task import WorkerTask, running_tasks
 
 
 class StepFlow:
-    def __init__(self, order: StepOrder) -> None:
+    def __init__(self, order: StepOrder, task: WorkerTask) -> None:
         self.failure: Optional[BaseException] = None
         """The exception with which a step ends the attempt, whatever the job does."""
         self.is_suspended = False
         """Whether the pass has ended because a step has had no answer."""
         self.is_over = False
+        self.job: object = None
+        """The asyncio task that runs an async job."""
         self.busy: set[Ticket] = set()
         self._order = order
+        self._task = task
         self._idle = threading.Condition(order.lock)
         self._is_stopped = False
         self._change_count = 0
@@ -65,7 +74,8 @@ class StepFlow:
             return
         self._parked.append(ticket)
         try:
-            while self._order.may_pause(ticket) and not self.is_over:
+            may_pause = self._order.may_await_thread(ticket) or self._order.may_pause(ticket)
+            while may_pause and not self.is_over:
                 ticket.signal.clear()
                 if self.is_over:
                     break
@@ -79,6 +89,18 @@ class StepFlow:
                 self._parked.remove(ticket)
                 self._wake_watcher()
 
+    def take_slot_back(self, ticket: Ticket) -> Plan:
+        """Waits for a slot, and snoozes the job if none comes within the grace (CLIENT-61)."""
+        slot, deadline = self._task._slot, monotonic() + self._order.grace_seconds
+        while slot is not None:
+            ticket.signal.clear()
+            if slot.take_back(ticket.signal.set):
+                return
+            if (seconds := deadline - monotonic()) <= 0:
+                slot.stop_lending()
+                raise Snooze(timedelta(seconds=1))
+            yield Pause(seconds)
+
     def finish(self) -> None:
         """Ends the pass because the job has ended."""
         self._close(is_suspended=False)
@@ -90,7 +112,8 @@ class StepFlow:
     def _suspend_if_idle(self, ticket: Ticket) -> Plan:
         order, change_count = self._order, self._change_count
         yield order.settle()
-        has_grace = order.may_have_branches and not self._is_stopped
+        has_grace = order.may_have_branches or order.may_await_thread(ticket)
+        has_grace = has_grace and not self._is_stopped and not self._are_all_tasks_parked(ticket)
         deadline = monotonic() + (order.grace_seconds if has_grace else 0)
         while True:
             with order.lock:
@@ -100,7 +123,24 @@ class StepFlow:
                 if (seconds := deadline - monotonic()) <= 0:
                     self._close(is_suspended=True)
                     return
+                self._lend_slot()
             yield Pause(seconds)
+
+    def _are_all_tasks_parked(self, ticket: Ticket) -> bool:
+        """Returns whether an async job surely has no branch left. It can tell from Python 3.12."""
+        if sys.version_info < (3, 12) or ticket.mode != "task" or self._order.has_threads:
+            return False
+        parked = {one.taker for one in self._parked}
+        return self.job in parked and not any(
+            own not in parked and self._task in own.get_context().get(running_tasks, ())
+            for own in asyncio.all_tasks()
+        )
+
+    def _lend_slot(self) -> None:
+        # Django opens a connection for each thread, so more threads could exhaust the database.
+        holds_connection = self.job is None and "django.db" in sys.modules
+        if self._task._slot is not None and not holds_connection:
+            self._task._slot.lend()
 
     def _close(self, *, is_suspended: bool) -> None:
         with self._order.lock:

@@ -56,6 +56,10 @@ class StepJournal:
         steps = (self._list[at] for at in positions)
         return any(has_ended(one) and one.name not in self._uses for one in steps)
 
+    def has_unclaimed_work(self) -> bool:
+        """Returns whether the job has not asked for a step that has ended or is due for a retry."""
+        return any(one.state != "WAITING" and one.name not in self._uses for one in self._list)
+
     def free_names(self, asked_turn: int, failed_turn: Optional[int]) -> None:
         """Records that the job has got past a step. A failure ends a whole `asyncio.gather`."""
         if failed_turn is not None:

@@ -33,12 +33,24 @@ class StepOrder:
         self._next_position = journal.stored_count
         # An outcome waits this long for an earlier one that the job has not asked for yet.
         self._patience_seconds = grace_seconds
+        # This is the same while no thread is known. It is shorter, because a thread only has to
+        # begin, and because a job without any pays it for each step that a deploy has removed.
+        self._start_patience_seconds = grace_seconds / 4
+        self._starter: Optional[Ticket] = None
         self._queue: list[Ticket] = []
         self._storing: list[Ticket] = []
 
     def note_thread(self) -> None:
         """Records that the job takes steps in a thread of its own, which may have siblings."""
-        self.has_threads = self.may_have_branches = True
+        with self.lock:
+            self.has_threads = self.may_have_branches = True
+            if self._starter is not None:
+                self._starter.signal.set()
+
+    def may_await_thread(self, ticket: Ticket) -> bool:
+        """Returns whether a thread that has not begun yet may have a step to take (CLIENT-62)."""
+        with self.lock:
+            return ticket.mode == "thread" and self._journal.has_unclaimed_work()
 
     def may_pause(self, ticket: Ticket) -> bool:
         return ticket.mode == "task" or (ticket.mode == "thread" and self.has_threads)
@@ -103,12 +115,15 @@ class StepOrder:
 
     def await_replay(self, ticket: Ticket) -> Plan:
         """Waits until a new step may begin."""
+        yield from self._await_threads(ticket, self._journal.stored_count - 0.5)
         if self._journal.stored_count > 0 and self.may_pause(ticket):
             self.enqueue(ticket, self._journal.stored_count - 0.5)
             yield from self.await_turn(ticket, is_answer=False)
             self.dequeue(ticket)
 
     def await_turn(self, ticket: Ticket, *, is_answer: bool = True) -> Plan:
+        if is_answer and ticket.position < self._journal.stored_count:
+            yield from self._await_threads(ticket, ticket.position)
         settled_turn, deadline = -1, 0.0
         while self.may_pause(ticket):
             ticket.signal.clear()
@@ -134,10 +149,33 @@ class StepOrder:
                 self._patience_seconds /= 2
                 self._last_position = ticket.position
 
+    def _await_threads(self, ticket: Ticket, position: float) -> Plan:
+        """Lets a thread begin if an earlier outcome is unclaimed (CLIENT-62).
+
+        A branch of `step.gather` does not wait, since its later siblings run in the same thread.
+        """
+        with self.lock:
+            is_own = ticket.mode == "thread" and ticket.branch.parent is None
+            if not is_own or self.may_have_branches or self._start_patience_seconds < 0.001:
+                return
+            if not self._journal.has_unclaimed_outcome(self._last_position, position):
+                return
+            ticket.signal.clear()
+            self._starter = ticket
+        yield Pause(self._start_patience_seconds)
+        with self.lock:
+            self._starter = None
+            if not self.may_have_branches:
+                # A deploy has removed the missing step. Halving bounds the total wait.
+                self._start_patience_seconds /= 2
+                self._last_position = position
+
     def note_answer(self, ticket: Ticket, *, has_failed: bool) -> None:
         with self.lock:
             # Other branches had their grace in the pass that this lone sleep or call has ended.
             was_lone_wait = ticket.is_wait and ticket.is_alone and ticket.turn == self._turn
+            # But a thread's wait may only seem alone, because it has come before the job's own.
+            was_lone_wait &= ticket.mode == "task" or ticket.taker is ticket.branch.thread
             self.may_have_branches &= not was_lone_wait
             self.may_have_branches |= self._open_count > 1
             self._pass(ticket, self._turn if has_failed else None)

@@ -56,7 +56,7 @@ class StepPlans:
         timeout = task.record.attempt_timeout or timedelta.max
         grace_seconds = min(GRACE_SECONDS_MAX, timeout.total_seconds() / 4)
         self.order = StepOrder(self._journal, grace_seconds, task._assignment.accepts_step_sequence)
-        self.flow = StepFlow(self.order)
+        self.flow = StepFlow(self.order, task)
 
     def take(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
         """Plans a whole step. It raises StepPending if the step has no answer in this pass."""
@@ -189,6 +189,8 @@ class StepPlans:
                     self.order.enqueue(ticket, self._journal.position_of(name))
             if stored is None or stored.state == "RETRYING":
                 yield from self.order.await_replay(ticket)
+                if kind == "RUN":
+                    yield from self.flow.take_slot_back(ticket)
                 self._task._stop.raise_if_set()
                 self._task.raise_if_stopping()
             elif stored.state == "WAITING":

@@ -101,7 +101,7 @@ class StepRunner:
             raise
 
     async def adrive(self, begin: Callable[[], Awaitable[object]]) -> object:
-        self.plans.order.last_taker = self._job = asyncio.current_task()
+        self.plans.order.last_taker = self._flow.job = self._job = asyncio.current_task()
         self._root.thread = threading.current_thread()
         try:
             with self._overriding_outcome():

@@ -15,13 +15,16 @@ from schedd._async.calls import new_request_id
 from schedd._callbacks import get_logger
 from schedd._clock import monotonic
 from schedd._errors import SchedulerError
+from schedd._outcomes import Outcome
 from schedd._retries import Call, Retries
 from schedd._wire import Json, decode
-from schedd._worker.attempt import AttemptContext, WorkerAttempt, compute_retry_pause
+from schedd._worker.attempt import RELEASED, AttemptContext, WorkerAttempt, compute_retry_pause
+from schedd._worker.handlers import handler_name_of
 from schedd._worker.health import STUCK_REASON
 from schedd._worker.options import PoolPlan
 from schedd._worker.process_pool import ProcessPool
-from schedd._worker.task import Assignment
+from schedd._worker.slots import SlotLender
+from schedd._worker.task import Assignment, WorkerTask
 
 LEASE_TASKS_MAX = 100
 # A poll with this `maxTasks` leases nothing. It only reports handlers that ignore their abort.
@@ -72,7 +75,9 @@ class Pool:
         self.is_connected: Optional[bool] = None
         """Whether the last poll succeeded. It is None until the first poll has ended."""
         self.last_failure: Optional[SchedulerError] = None
-        self._context = context
+        self._lender = SlotLender(plan.concurrency, self._on_lent)
+        self._run_handler = context.run
+        self._context = context if processes else replace(context, run=self._run_in_slot)
         self._poll_fields = poll_fields
         self._runs_batches = runs_batches
         settings = context.calls.settings
@@ -89,6 +94,7 @@ class Pool:
 
     def start(self, accepted: "asyncio.Future[None]", pools: "list[Pool]") -> "asyncio.Task[None]":
         """Begins to poll. It resolves `accepted` when each of `pools` has ended its first poll."""
+        self._loop = asyncio.get_running_loop()
         self._has_room = asyncio.Event()
         if self.processes is not None:
             self.processes.start(functools.partial(self._on_process_change, pools))
@@ -160,7 +166,7 @@ class Pool:
                 self._stalled.add(attempt)
 
     def _count_free_slots(self) -> int:
-        taken = len(self.attempts) - len(self._stalled)
+        taken = len(self.attempts) - len(self._stalled) - self._lender.lent_count
         if self.processes is not None:
             return self.processes.count_room(taken)
         return self.plan.concurrency - taken
@@ -220,6 +226,20 @@ class Pool:
             send = self._send_success if leases_next else None
             self._occupy(attempt, attempt.release() if self._is_stopping else attempt.run(send))
 
+    async def _run_in_slot(self, task: WorkerTask) -> Outcome:
+        slot = task._slot = self._lender.enter(handler_name_of(task))
+        if slot is None:
+            return RELEASED
+        try:
+            return await self._run_handler(task)
+        finally:
+            slot.leave()
+
+    def _on_lent(self) -> None:
+        # The loop is closed if the worker has stopped without waiting for this handler.
+        with contextlib.suppress(RuntimeError):
+            self._loop.call_soon_threadsafe(self._wake_if_needed)
+
     def _occupy(self, attempt: WorkerAttempt, until: Awaitable[None]) -> None:
         """Takes up a slot until the work has ended. A worker that stops waits for it."""
         work = asyncio.ensure_future(until)
@@ -233,7 +253,8 @@ class Pool:
         the shard of the finished task is down.
         """
         calls = self._context.calls
-        # The attempt still counts, so too few free slots mean that a job process has gone.
+        # The attempt still counts, so too few free slots mean that a job process has gone, or that
+        # a pass has taken its slot back.
         if self._is_stopping or self._count_free_slots() < self._polled_count:
             return await calls.call(report)
         poll = self._build_poll(1, 0)

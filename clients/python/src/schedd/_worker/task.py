@@ -14,6 +14,7 @@ from schedd._durations import Duration, parse_duration
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, Verdict
 from schedd._results import Progress
 from schedd._worker.output import AttemptLog, AttemptOutput
+from schedd._worker.slots import HeldSlot
 from schedd.models import InFlightAttempt, JobStep, Task
 
 PROGRESS_BYTES_MAX = 1024
@@ -121,6 +122,8 @@ class WorkerTask:
         # A job that may take steps has its StepRunner here. Each stored step restarts the timeout.
         self._steps: Any = None
         self._renew_timeout: Callable[[], None] = lambda: None
+        # A job process has none, because it cannot run another task meanwhile.
+        self._slot: Optional[HeldSlot] = None
         policy = assignment.task.retry_policy
         self._has_one_attempt = policy is not None and policy.max_attempts == 1
         # A job whose arguments `RetryAfter` can change sets this blocking function.
