@@ -1,6 +1,7 @@
 // Runs the model's programs in real workers of every client, with that language's tools for
 // parallel work. A failure means that a replay takes another way than the first pass, repeats work,
-// or lets one branch hold up another. LANGUAGES selects clients, as in `go,python-asyncio`.
+// lets one branch hold up another, or holds a worker's slot while it has nothing to do. LANGUAGES
+// selects clients, as in `go,python-asyncio`.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -25,6 +26,7 @@ import { pythonEnv, pythonFor } from '../servers/python.ts'
 import { withFolderLock } from '../servers/tool-cache.ts'
 import { type PassEvent, StepLedger } from './ledger.ts'
 import { Operator, type Pace, type Stage } from './operator.ts'
+import { type TimedEvent, TimedScenes } from './timed-scenes.ts'
 
 const rootCount = 10
 const pace: Pace = {
@@ -82,7 +84,10 @@ test('the clients follow the rules of a replay', { concurrency: true }, async (t
         const worker = await prepare(group)
         if (worker === undefined) return
         for (const seed of listSeeds(1))
-          await group.test(`seed ${seed}`, (own) => play(own, cluster, { client, worker, seed }))
+          await group.test(`seed ${seed}`, async (own) => {
+            const game = { client, worker, seed }
+            await Promise.all([play(own, cluster, game), playTimed(own, cluster, game)])
+          })
       }),
     ),
   )
@@ -94,21 +99,25 @@ interface Game {
   readonly seed: number
 }
 
-async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promise<void> {
-  const namespace = `${game.client}-${game.seed}`
+/** Gives a game a namespace, with its own operator, ledger and workers. */
+async function setUp(t: TestContext, cluster: ProcessCluster, game: Game, part: string) {
+  const namespace = `${game.client}-${game.seed}-${part}`
   const admin = clientFor(t, cluster, { namespace, deadlineMs: 60_000 })
   await admin.namespaces.create({ namespace })
   const violations = new Set<string>()
   t.after(() => violations.forEach((violation) => t.diagnostic(violation)))
   const ledger = new StepLedger((what) => violations.add(what), new Set())
-  const operator = new Operator(buildStage(admin, namespace), createPrng(game.seed), ledger, pace)
-  const startWorker = (leaseSeconds: number): ChildProcess => {
+  const [stage, prng] = [buildStage(admin, namespace), createPrng(game.seed)]
+  const operator = new Operator(stage, prng, ledger, pace)
+  const events: TimedEvent[] = []
+  const startWorker = (leaseSeconds: number, slotCount = 20): ChildProcess => {
     const { command, args = [], env } = game.worker
     const own = {
       SCHEDD_ENDPOINTS: `http://${cluster.nodes[0]?.admin}`,
       SCHEDD_NAMESPACE: namespace,
     }
-    const child = spawn(command, [...args, `${leaseSeconds}`, game.client.replace('python-', '')], {
+    const settings = [`${leaseSeconds}`, `${slotCount}`, game.client.replace('python-', '')]
+    const child = spawn(command, [...args, ...settings], {
       env: { ...process.env, ...env, ...own },
       stdio: ['ignore', 'pipe', 'inherit'],
     })
@@ -117,11 +126,22 @@ async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promis
       if (child.stdout.readableEnded) return
       const event = JSON.parse(line) as PassEvent
       ledger.record(event)
+      events.push({ ...event, atMs: performance.now() })
       if (event.type === 'work' && event.name === 'long') void stall(child)
     })
     return child
   }
+  return { stage, prng, operator, ledger, events, violations, startWorker }
+}
 
+async function playTimed(t: TestContext, cluster: ProcessCluster, game: Game): Promise<void> {
+  const { violations, startWorker, ...table } = await setUp(t, cluster, game, 'timed')
+  await new TimedScenes(table).play(() => startWorker(longLeaseSeconds, 1))
+  assert.deepEqual([...violations], [])
+}
+
+async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promise<void> {
+  const { operator, ledger, violations, startWorker } = await setUp(t, cluster, game, 'random')
   const steady = startWorker(longLeaseSeconds)
   await operator.enqueueRoots(rootCount)
   await operator.debounce()

@@ -4,6 +4,7 @@ import { job, NonRetryableError, type RunContext, StepFailed, unchecked } from '
 import type { PassEvent } from './ledger.ts'
 import {
   type Doom,
+  inHandlerTool,
   type Instruction,
   mixValue,
   type Program,
@@ -126,6 +127,7 @@ export class ProgramRun {
         return value
       }
       case 'parallel': {
+        if (one.tool === inHandlerTool) return await this.#runBesideHandler(one, value)
         const branches = one.branches.map((branch) => this.#interpret(branch, value))
         if (one.tool % 2 === 1) await Promise.allSettled(branches)
         return mixValue(...(await Promise.all(branches)))
@@ -141,6 +143,17 @@ export class ProgramRun {
         await this.#interpret(one.body, value).catch((error: unknown) => this.#catch(name, error))
         return await this.#interpret(one.fallback, value)
     }
+  }
+
+  async #runBesideHandler(one: Instruction & { type: 'parallel' }, value: string): Promise<string> {
+    const [first = [], ...rest] = one.branches
+    let endedCount = 0
+    const others = rest.map((branch) => this.#interpret(branch, value).finally(() => endedCount++))
+    const own = this.#interpret(first, value).finally(() => {
+      if (one.startMs) this.#report('chose', one.name, `${endedCount} had ended`)
+    })
+    await Promise.allSettled([own, ...others])
+    return mixValue(...(await Promise.all([own, ...others])))
   }
 
   #meetDoom(name: string, doom: Doom): Promise<unknown> {

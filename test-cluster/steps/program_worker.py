@@ -1,6 +1,6 @@
 """The model's Python worker, which interprets programs as program-job.ts does.
 
-Its arguments are the lease time in seconds, and `blocking` or `asyncio`.
+Its arguments are the lease time in seconds, the number of slots, and `blocking` or `asyncio`.
 """
 
 import asyncio
@@ -23,6 +23,7 @@ from schedd import App, NonRetryableError, Retry, StepFailed, current_task, step
 
 Json = dict[str, Any]
 app = App("model")
+IN_HANDLER_TOOL = 6
 
 
 class Declined(NonRetryableError):
@@ -87,6 +88,10 @@ class Pass:
         self.report("saw", one["name"], answer)
         return answer.split("@")[0]
 
+    def report_ended(self, one: Json, others: list[Any]) -> None:
+        if one.get("startMs"):
+            self.report("chose", one["name"], f"{sum(other.done() for other in others)} had ended")
+
     def catch(self, name: str, error: StepFailed) -> None:
         if "doomed" not in str(error):
             raise error
@@ -121,9 +126,12 @@ class BlockingPass(Pass):
             self.report("saw", name, step.enqueue(name, self.prepare(one, value)).id)
         elif kind == "parallel":
             # The branches of `gather` run one after another, so they should start no threads.
-            if one["tool"] % 2 == 0 and '"branches"' not in json.dumps(one["branches"]):
+            if one["tool"] == IN_HANDLER_TOOL:
+                threads = self.run_beside_handler(one, branches)
+            elif one["tool"] % 2 == 0 and '"branches"' not in json.dumps(one["branches"]):
                 return mix(*step.gather(*branches))
-            threads = start_threads(branches)
+            else:
+                threads = start_threads(branches)
             # If one thread has no answer in this pass, the job is not past the others' failures.
             for error in [thread.exception() for thread in threads]:
                 if error is not None and not isinstance(error, Exception):
@@ -146,6 +154,20 @@ class BlockingPass(Pass):
             answer = step.run(one.get("sharedName", name), self.work, one, value)
             return self.read_answer(one, value, answer)
         return value
+
+    def run_beside_handler(self, one: Json, branches: list[Any]) -> list[Any]:
+        def begin_late(branch: Any) -> Any:
+            time.sleep(one.get("startMs", 0) / 1000)
+            return branch()
+
+        others = start_threads([partial(begin_late, branch) for branch in branches[1:]])
+        own: concurrent.futures.Future[str] = concurrent.futures.Future()
+        try:
+            own.set_result(branches[0]())
+            self.report_ended(one, others)
+        except Exception as error:
+            own.set_exception(error)
+        return [own, *others]
 
     def work(self, one: Json, value: str) -> Any:
         self.report("work", one["name"], step.current().idempotency_key)
@@ -179,6 +201,16 @@ class AsyncPass(Pass):
             return await step.acall(name, self.prepare(one, value))
         elif kind == "enqueue":
             self.report("saw", name, (await step.aenqueue(name, self.prepare(one, value))).id)
+        elif kind == "parallel" and one["tool"] == IN_HANDLER_TOOL:
+            others = [asyncio.create_task(branch) for branch in branches[1:]]
+            try:
+                own = await branches[0]
+            except Exception:
+                await asyncio.wait(others)
+                raise
+            self.report_ended(one, others)
+            await asyncio.gather(*others, return_exceptions=True)
+            return mix(own, *(task.result() for task in others))
         elif kind == "parallel":
             return mix(*await join_tasks(branches, one["tool"]))
         elif kind == "race":
@@ -251,7 +283,7 @@ async def run_async(program: list[Json], value: str, path: str = "", doom: str =
 
 
 job: Any = app.job(name="program", retry=Retry(after=["200ms"] * 3))(
-    run_async if sys.argv[2] == "asyncio" else run_blocking
+    run_async if sys.argv[3] == "asyncio" else run_blocking
 )
 logging.disable(logging.CRITICAL)
-app.work(declare=False, concurrency=20, lease_ttl=f"{sys.argv[1]}s")
+app.work(declare=False, concurrency=int(sys.argv[2]), lease_ttl=f"{sys.argv[1]}s")

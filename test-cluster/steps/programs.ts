@@ -27,8 +27,17 @@ export type Instruction = { readonly name: string } & (
   /** Waits for the signal of its name, with a timeout of `ms`. */
   | { readonly type: 'signal'; readonly ms: number }
   | { readonly type: 'call' | 'enqueue'; readonly program: Program }
-  /** `tool` selects among the language's ways to wait for all branches. */
-  | { readonly type: 'parallel'; readonly tool: number; readonly branches: readonly Program[] }
+  | {
+      readonly type: 'parallel'
+      /** Selects among the language's ways to wait for all branches. See also `inHandlerTool`. */
+      readonly tool: number
+      readonly branches: readonly Program[]
+      /**
+       * With `inHandlerTool`, threads and goroutines take this long to begin, and the handler
+       * reports how many of them had ended before its own branch.
+       */
+      readonly startMs?: number
+    }
   | { readonly type: 'race'; readonly branches: readonly Program[] }
   /** A step of the body is doomed. The handler catches its failure, and runs the fallback. */
   | { readonly type: 'catch'; readonly body: Program; readonly fallback: Program }
@@ -37,6 +46,9 @@ export type Instruction = { readonly name: string } & (
 /** The ways in which a step never succeeds. `misuse` calls a job that ends with InvalidStep. */
 const dooms = ['retries', 'permanent', 'child', 'misuse', 'taken'] as const
 export type Doom = (typeof dooms)[number]
+
+/** With this tool, the handler starts the other branches, and then runs the first one itself. */
+export const inHandlerTool = 6
 
 /** A task has this id before any program runs. */
 export const takenId = 'doomed-id'
@@ -99,7 +111,7 @@ function drawInstructions(
     case 'enqueue':
       return [{ type, name, program: drawProgram(prng, { ...below, prefix: '' }) }]
     case 'parallel':
-      return [{ type, name, tool: prng.range(0, 6), branches: drawBranches(prng, below) }]
+      return [{ type, name, tool: drawTool(prng), branches: drawBranches(prng, below) }]
     case 'race':
       return [
         { type, name, branches: drawBranches(prng, { ...below, mayBreak: false }) },
@@ -108,6 +120,10 @@ function drawInstructions(
     case 'catch':
       return [drawCatch(prng, below), ...drawAftermath(prng, setting)]
   }
+}
+
+function drawTool(prng: Prng): number {
+  return Math.min(inHandlerTool, prng.range(0, inHandlerTool + 2))
 }
 
 function drawRun(prng: Prng, { workMsMax }: Setting, name: string): Instruction & { type: 'run' } {

@@ -1,4 +1,5 @@
-// The model's Node worker. It prints what its handlers do, and takes the lease time in seconds.
+// The model's Node worker. It prints what its handlers do. Its arguments are the lease time in
+// seconds and the number of slots.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { application, type RunContext } from '#sdk'
@@ -18,7 +19,7 @@ const run = (input: unknown, context: RunContext): Promise<string> =>
 
 await application({ name: 'model', jobs: [programJob] }).work({
   handlers: { program: { run } },
-  concurrency: 20,
+  concurrency: Number(process.argv[3]),
   leaseTtl: `${process.argv[2]}s`,
   declare: false,
   log: ignore,

@@ -1,5 +1,5 @@
-// The model's Go worker, which interprets programs as program-job.ts does. Its argument is the lease
-// time in seconds.
+// The model's Go worker, which interprets programs as program-job.ts does. Its arguments are the lease
+// time in seconds and the number of slots.
 package main
 
 import (
@@ -14,7 +14,9 @@ import (
 	"math"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -32,6 +34,7 @@ type instruction struct {
 	PauseMs      int             `json:"pauseMs,omitempty"`
 	Ms           *int            `json:"ms,omitempty"`
 	Tool         int             `json:"tool,omitempty"`
+	StartMs      int             `json:"startMs,omitempty"`
 	Stalls       bool            `json:"stalls,omitempty"`
 	Program      []instruction   `json:"program,omitempty"`
 	Body         []instruction   `json:"body,omitempty"`
@@ -53,6 +56,8 @@ type approval struct {
 var program = schedd.Define[input, string]("program", schedd.JobOptions{
 	Retry: schedd.RetryPolicy{Waits: []time.Duration{millis(200), millis(200), millis(200)}},
 })
+
+const inHandlerTool = 6
 
 var errDoomed = errors.New("doomed")
 
@@ -155,7 +160,7 @@ func (p pass) join(ctx context.Context, one instruction, value string) (_ string
 			return err
 		})
 	}
-	if one.Tool%3 == 0 {
+	if one.Tool%3 == 0 && one.Tool != inHandlerTool {
 		err = p.job.Parallel(ctx, branches...)
 		return mix(values...), err
 	}
@@ -164,15 +169,29 @@ func (p pass) join(ctx context.Context, one instruction, value string) (_ string
 		group, ctx = errgroup.WithContext(ctx)
 	}
 	errs := make([]error, len(branches))
+	var endedCount atomic.Int32
 	for i, branch := range branches {
+		if i == 0 && one.Tool == inHandlerTool {
+			continue
+		}
 		group.Go(func() error {
+			time.Sleep(millis(one.StartMs))
 			errs[i] = branch(ctx)
+			endedCount.Add(1)
 			return errs[i]
 		})
+	}
+	if one.Tool == inHandlerTool {
+		if errs[0] = branches[0](ctx); errs[0] == nil && one.StartMs > 0 {
+			p.report("chose", one.Name, fmt.Sprint(endedCount.Load(), " had ended"))
+		}
 	}
 	// If one goroutine has no answer in this pass, the handler is not past the others' failures.
 	if err = group.Wait(); slices.Contains(errs, schedd.ErrSuspended) {
 		err = schedd.ErrSuspended
+	}
+	if one.Tool == inHandlerTool && err != schedd.ErrSuspended {
+		err = cmp.Or(errs...)
 	}
 	return mix(values...), err
 }
@@ -251,8 +270,12 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	slotCount, err := strconv.Atoi(os.Args[2])
+	if err != nil {
+		log.Fatal(err)
+	}
 	slog.SetDefault(slog.New(slog.DiscardHandler))
-	config := schedd.WorkerConfig{Concurrency: 20, LeaseTTL: leaseTTL}
+	config := schedd.WorkerConfig{Concurrency: slotCount, LeaseTTL: leaseTTL}
 	app := &schedd.Application{Name: "model", SkipDeclare: true, Worker: config}
 	program.Handle(app, handle)
 	if err := app.Work(context.Background()); err != nil {
