@@ -1,5 +1,5 @@
 // Measures jobs with steps: their rate beside DBOS, whether a late step costs more than an early
-// one, and the memory of sleeping jobs.
+// one, the rate of jobs that sleep after parallel steps, and the memory of sleeping jobs.
 
 import { application, job } from '#sdk'
 import { computePercentiles, type Figure } from '../distribution.ts'
@@ -22,12 +22,14 @@ const stepsPerJob = 20
 const rateMs = 3_000
 /** A step's time is the median of this many neighbours. */
 const neighbourCount = 19
+const trialCount = 200
+const trialSlotCount = 10
 const pageSize = 500
 const restMs = 600_000
 
 export const steps: Scenario = {
   name: 'steps',
-  summary: `jobs of ${stepsPerJob} empty steps, beside DBOS; the last of 1,000 steps and the tenth`,
+  summary: `jobs of ${stepsPerJob} empty steps, beside DBOS; a late step; parallel steps, a sleep`,
   isLong: true,
   run: measureSteps,
 }
@@ -77,6 +79,7 @@ async function measureSteps(lab: Lab, options: ScenarioOptions): Promise<Scenari
     const costs = await meter.lap()
     await lab.quiet()
     const costsAtRest = await meter.lap()
+    figures.push(await measureTrials(lab, options.smoke ? trialSlotCount : trialCount))
     if (!options.smoke) figures.push(...compareRates(rates, await withDbos(measureRates)))
     const faults =
       counts.ran === counts.wanted ? [] : [`${counts.ran} of ${counts.wanted} steps ran`]
@@ -84,6 +87,31 @@ async function measureSteps(lab: Lab, options: ScenarioOptions): Promise<Scenari
     return { figures, tasks: counts.ran, costs, costsAtRest, exactness, faults }
   } finally {
     meter.stop()
+    await worker.stop()
+  }
+}
+
+/** Measures how fast jobs reach their sleep. A grace that holds its slot allows ten a second. */
+async function measureTrials(lab: Lab, jobCount: number): Promise<Figure> {
+  const lastSleep = Promise.withResolvers<void>()
+  let sleepCount = 0
+  const trial = job('trial', {
+    queue: 'trials',
+    async run(_: void, { step }) {
+      await Promise.all([step.run('mail', () => 1), step.run('crm', () => 1)])
+      if (++sleepCount === jobCount) lastSleep.resolve()
+      await step.sleep('trial', '14d')
+    },
+  })
+  const app = application({ name: 'trials', jobs: [trial], client: lab.client })
+  const worker = await app.start({ concurrency: trialSlotCount, log() {} })
+  try {
+    const fromMs = performance.now()
+    await trial.enqueueMany(Array.from({ length: jobCount }, () => undefined))
+    await lastSleep.promise
+    const value = (jobCount * 1_000) / (performance.now() - fromMs)
+    return { name: `parallel steps and a sleep, ${trialSlotCount} slots`, value, unit: 'jobs/s' }
+  } finally {
     await worker.stop()
   }
 }
