@@ -2,8 +2,11 @@
 // secret from localStorage, which all tabs share, so neither is of use alone (ACCESS-7). The API
 // key itself is never stored. "The provider" is the identity provider for single sign-on.
 
-const secretItem = 'schedd-session'
-const visitItem = 'schedd-visit'
+import { basePath, toBrowserPath, toStorageKey } from './base-path.ts'
+
+const secretHeader = 'schedd-session'
+const secretItem = toStorageKey('session')
+const visitItem = toStorageKey('visit')
 
 /** Fires `change` when another tab signs in or out, and `end` when the cluster ends the session. */
 export const sessionEvents = new EventTarget()
@@ -14,11 +17,12 @@ export const hasSession = (): boolean => localStorage.getItem(secretItem) !== nu
  * Calls `fetch` with the session's secret. If the session has expired, this renews it and repeats
  * the request.
  */
-export async function fetchSignedIn(at: string, init: RequestInit): Promise<Response> {
+export async function fetchSignedIn(nodePath: string, init: RequestInit): Promise<Response> {
+  const at = toBrowserPath(nodePath)
   const secret = localStorage.getItem(secretItem)
   if (secret === null) return await fetch(at, init)
   const headers = new Headers(init.headers)
-  headers.set(secretItem, secret)
+  headers.set(secretHeader, secret)
   const response = await fetch(at, { ...init, headers })
   if (response.status !== 401) return response
   // A refused call has changed nothing, so it is safe to repeat.
@@ -104,9 +108,9 @@ function renew(secret: string): Promise<Response> {
 }
 
 function postAuthStep(name: string, secret: string, fields: object = {}): Promise<Response> {
-  const headers = { 'content-type': 'application/json', [secretItem]: secret }
-  const body = JSON.stringify({ ...fields, origin: location.origin })
-  return fetch(`/auth/${name}`, { method: 'POST', headers, body })
+  const headers = { 'content-type': 'application/json', [secretHeader]: secret }
+  const body = JSON.stringify({ ...fields, origin: location.origin, basePath })
+  return fetch(toBrowserPath(`/auth/${name}`), { method: 'POST', headers, body })
 }
 
 async function parseAuthResponse(response: Response): Promise<Readonly<Record<string, string>>> {

@@ -1,9 +1,10 @@
 // Remembers the namespace that this browser used last. A URL without a namespace opens it.
 
 import { useEffect } from 'preact/hooks'
+import { toStorageKey } from './base-path.ts'
 import type { Live } from './live.ts'
 
-const storedAs = 'schedd-namespace'
+const storedAs = toStorageKey('namespace')
 
 /**
  * The value is read once, when the page loads, so that another tab cannot switch this tab's

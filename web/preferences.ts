@@ -2,6 +2,7 @@
 // shortcuts are on. They are kept in localStorage, so all tabs share them.
 
 import { useEffect, useState } from 'preact/hooks'
+import { toStorageKey } from './base-path.ts'
 import { showUtc } from './zone.ts'
 
 const names = ['theme', 'zone', 'views', 'shortcuts'] as const
@@ -10,10 +11,10 @@ type Name = (typeof names)[number]
 const changes = new EventTarget()
 
 /** Returns a preference, or '' if the user has not set it. */
-export const preference = (name: Name): string => localStorage.getItem(`schedd-${name}`) ?? ''
+export const preference = (name: Name): string => localStorage.getItem(toStorageKey(name)) ?? ''
 
 export function setPreference(name: Name, value: string): void {
-  localStorage.setItem(`schedd-${name}`, value)
+  localStorage.setItem(toStorageKey(name), value)
   apply()
 }
 

@@ -93,7 +93,7 @@ export async function openSession(options: SignInOptions): Promise<Session> {
 }
 
 export async function signInOptions(): Promise<SignInOptions> {
-  const response = await fetch('/auth/options')
+  const response = await fetch('auth/options')
   if (!response.ok) throw new Error(`the node answered ${response.status}`)
   return (await response.json()) as SignInOptions
 }

@@ -131,7 +131,7 @@ const alert = (text: string): ComponentChildren =>
   text !== '' && h('p', { class: 'trouble', role: 'alert' }, text)
 
 function renderStandalonePage(title: string, ...content: ComponentChildren[]): ComponentChildren {
-  const logo = h('img', { src: '/ui/icon.svg', alt: '' })
+  const logo = h('img', { src: 'ui/icon.svg', alt: '' })
   return h('main', { class: 'alone sign-in' }, logo, h('h1', null, title), ...content)
 }
 

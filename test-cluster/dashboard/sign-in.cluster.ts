@@ -3,15 +3,18 @@
 // wrong controls, a viewer sees a payload, or a tenant's charts count the tasks of others.
 
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
+import { freePorts } from '#engine/kernel/free-ports'
 import { createScratchFolder } from '../clients/programs.ts'
 import { startReceiver } from '../receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { type IdentityProvider, providerClient } from '../servers/identity-provider.ts'
 import { startIdentityProvider } from '../servers/identity-provider.ts'
+import { startProxy } from '../servers/proxies.ts'
+import { serverFor } from '../servers/server-for.ts'
 import { type Guarded, newTab, rootKey, signIn, startGuarded } from './guarded.ts'
 import { checkPage, runShownCommand, saveScreenshots } from './support.ts'
 
@@ -19,8 +22,9 @@ type Setting = Guarded & { readonly provider: IdentityProvider }
 
 test('signing in', async (t) => {
   let provider: IdentityProvider | undefined
+  const [proxyPort = 0] = await freePorts(1)
   const access = async (url: string): Promise<object> => {
-    provider = await startIdentityProvider(t, url)
+    provider = await startIdentityProvider(t, url, `http://127.0.0.1:${proxyPort}/schedd/`)
     const clientSecretFile = join(createScratchFolder(), 'client.secret')
     writeFileSync(clientSecretFile, `${providerClient.secret}\n`, { mode: 0o600 })
     const client = { clientId: providerClient.id, clientSecretFile }
@@ -38,6 +42,7 @@ test('signing in', async (t) => {
   await t.test('ACCESS-7: a session needs its cookie and its header', (one) => halves(one, all))
   await t.test('what the provider does not confirm is refused', (one) => refusals(one, all))
   await t.test('tokens are renewed until the provider says no', (one) => renewals(one, all))
+  await t.test('it works behind nginx at a path', (one) => atPath(one, all, proxyPort))
   await t.test('a session outlives the node that began it', (one) => withProvider(one, all))
 })
 
@@ -127,7 +132,12 @@ async function halves(t: TestContext, { newBrowser, url }: Setting): Promise<voi
   assert.equal(preflight.headers.get('access-control-allow-origin'), null)
   const overTls = JSON.stringify({ key: rootKey, origin: 'https://schedd.example.com' })
   const secure = await fetch(`${url}auth/key`, { method: 'POST', headers: secret, body: overTls })
-  assert.match(secure.headers.get('set-cookie') ?? '', /; Secure$/)
+  assert.match(secure.headers.get('set-cookie') ?? '', /; Path=\/; .*; Secure$/)
+  for (const basePath of ['/a; Domain=example.com/', '//example.com/']) {
+    const odd = JSON.stringify({ key: rootKey, origin: url, basePath })
+    const answer = await fetch(`${url}auth/key`, { method: 'POST', headers: secret, body: odd })
+    assert.equal(answer.status, 400, basePath)
+  }
 }
 
 async function logIn(page: Page, account: string): Promise<void> {
@@ -187,6 +197,62 @@ async function renewals(t: TestContext, { newBrowser, provider, client }: Settin
   await client.call('SetSubjectGrants', { subject: 'carol@example.com', grants })
   await logIn(page, 'carol')
   await alert(page, /You were signed out: .*its token has expired/)
+}
+
+/** Returns the manual's configuration without TLS. It also serves the dashboard at `/other/`. */
+function readProxyConfig(port: number, nodes: readonly string[]): string {
+  const manual = readFileSync(join(import.meta.dirname, '../../docs/guides/dashboard.md'), 'utf8')
+  const block = /```nginx\n([^`]*)/.exec(manual)?.[1] ?? ''
+  const servers = nodes.map((address) => `server ${address};`).join(' ')
+  return `upstream schedd_admin { ${servers} }\n${block}`
+    .replace('*:443 ssl', `127.0.0.1:${port}`)
+    .replace('location /schedd/', 'location /other/ { proxy_pass http://schedd_admin/; }\n$&')
+    .replaceAll('https://', 'http://')
+    .replaceAll(/^ *(proxy_)?ssl_.*/gm, '')
+}
+
+async function atPath(t: TestContext, all: Setting, port: number): Promise<void> {
+  const { client, behind, receiver } = all
+  const config = readProxyConfig(port, behind)
+  if ((await serverFor(t, () => startProxy('nginx', config, port))) === undefined) return
+  const origin = `http://127.0.0.1:${port}`
+  const page = await all.newBrowser(t)
+  const strays: string[] = []
+  page.on('request', (request) => {
+    const url = new URL(request.url())
+    if (url.origin === origin && !/^\/schedd(\/|$)/.test(url.pathname)) strays.push(url.pathname)
+  })
+  // If the proxy decoded this id, the node would take its end for a method.
+  const taskId = 'order:cancel'
+  await client.createTask({ taskId, webhook: receiver.url, payload: 'proxied', delayMs: 3_600_000 })
+  await signIn(page, rootKey, `${origin}/schedd#/default/tasks/${encodeURIComponent(taskId)}`)
+  await page.getByText('proxied').first().waitFor()
+  await page.getByRole('button', { name: 'Run now' }).click()
+  await page.getByText('completed').first().waitFor()
+  // This page's script is loaded on demand.
+  await page.goto(`${origin}/schedd/#/default/forecast`)
+  await heading(page, 'Forecast')
+
+  // Another dashboard of the origin has a session of its own.
+  const other = await newTab(t, page.context())
+  await signIn(other, (await all.keyFor('VIEWER')).key, `${origin}/other/`)
+  const listCookiePaths = async () => (await page.context().cookies()).map(({ path }) => path)
+  assert.deepEqual((await listCookiePaths()).sort(), ['/other/', '/schedd/'])
+  await page.getByRole('button', { name: 'Sign out' }).click()
+  await eventually('the end of the cookie', async () => {
+    const paths = (await listCookiePaths()).join()
+    return paths === '/other/' || paths
+  })
+  await other.reload()
+  await other.getByRole('button', { name: 'Sign out' }).waitFor()
+
+  const grants = [{ role: 'ROLE_VIEWER' as const }]
+  await client.call('SetSubjectGrants', { subject: 'dora@example.com', grants })
+  await page.goto(`${origin}/schedd/#/default/queues`)
+  await logIn(page, 'dora')
+  await heading(page, 'Queues')
+  assert.equal(page.url(), `${origin}/schedd/#/default/queues`)
+  assert.deepEqual(strays, [])
 }
 
 async function withProvider(t: TestContext, all: Setting): Promise<void> {

@@ -29,7 +29,7 @@ export interface IdentityProvider {
  */
 export async function startIdentityProvider(
   t: TestContext,
-  redirectUri: string,
+  ...redirectUris: string[]
 ): Promise<IdentityProvider> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -44,7 +44,7 @@ export async function startIdentityProvider(
     isDown: false,
     renewalCount: 0,
   }
-  const provider = new Provider(issuer, buildConfiguration(state, redirectUri))
+  const provider = new Provider(issuer, buildConfiguration(state, redirectUris))
   provider.on('grant.success', ({ oidc }) => {
     if (oidc.params?.['grant_type'] === 'refresh_token') state.renewalCount += 1
   })
@@ -57,7 +57,7 @@ export async function startIdentityProvider(
   return state
 }
 
-function buildConfiguration(state: IdentityProvider, redirectUri: string): Configuration {
+function buildConfiguration(state: IdentityProvider, redirectUris: string[]): Configuration {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 })
   const hour = 3_600
   return {
@@ -65,7 +65,7 @@ function buildConfiguration(state: IdentityProvider, redirectUri: string): Confi
       {
         client_id: providerClient.id,
         client_secret: providerClient.secret,
-        redirect_uris: [redirectUri],
+        redirect_uris: redirectUris,
         grant_types: ['authorization_code', 'refresh_token'],
       },
     ],

@@ -92,7 +92,7 @@ function brand({ namespace }: Route): ComponentChildren {
   return h(
     'span',
     { class: 'brand' },
-    h('img', { src: '/ui/icon.svg', alt: '' }),
+    h('img', { src: 'ui/icon.svg', alt: '' }),
     h('span', { class: 'product' }, 'schedd'),
     h('span', { class: 'where' }, namespace),
   )

@@ -35,13 +35,16 @@ export interface Cookie {
   /** The cookie's lifetime. A lifetime of 0 deletes the cookie. */
   readonly lifeMs: number
   readonly isSecure: boolean
+  /** The dashboard's path. The browser does not send the cookie to other paths of the host. */
+  readonly path: string
 }
 
 /** Formats the value of a Set-Cookie header. */
-export function formatSetCookie(pageSecret: string, { value, lifeMs, isSecure }: Cookie): string {
+export function formatSetCookie(pageSecret: string, cookie: Cookie): string {
+  const { value, lifeMs, isSecure, path } = cookie
   const attributes = [
     `Max-Age=${Math.ceil(lifeMs / 1_000)}`,
-    'Path=/',
+    `Path=${path}`,
     'HttpOnly',
     'SameSite=Strict',
   ]

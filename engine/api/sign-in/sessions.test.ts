@@ -68,7 +68,7 @@ test('a damaged cookie opens nothing, and throws nothing', async () => {
 
 test("a page's cookie is found among any others", () => {
   const pairOf = (secret: string, value: string): string =>
-    formatSetCookie(secret, { value, lifeMs, isSecure: false }).split(';')[0] ?? ''
+    formatSetCookie(secret, { value, lifeMs, isSecure: false, path: '/' }).split(';')[0] ?? ''
   const among = fc.property(fc.string(), fc.string(), (before, after) => {
     const all = [before, pairOf(otherSecret, 'theirs'), pairOf(pageSecret, 'ours'), after]
     assert.equal(readSessionCookie({ cookie: all.join('; ') }, pageSecret), 'ours')

@@ -32,6 +32,14 @@ const stepSchema = z.object({
    * public name nor the scheme.
    */
   origin: z.url({ protocol: /^https?$/ }),
+  /**
+   * The dashboard's path as the browser sees it, such as `/schedd/`. It becomes an attribute of the
+   * cookie, so it may contain only a URL's path characters, and no semicolon.
+   */
+  basePath: z
+    .string()
+    .regex(/^\/(?:[\w.~%!$&'()*+,=:@-]+\/)*$/)
+    .default('/'),
   key: z.string().default(''),
   ticket: z.string().default(''),
   query: z.string().default(''),
@@ -51,8 +59,8 @@ const steps: Readonly<
   }),
   // The client-supplied origin is safe to use, because the provider redirects only to addresses
   // that are registered with it.
-  '/auth/leave': async (sessions, browser, { origin }) => ({
-    body: await sessions.leaveForProvider(browser, new URL('/', origin).href),
+  '/auth/leave': async (sessions, browser, { origin, basePath }) => ({
+    body: await sessions.leaveForProvider(browser, new URL(basePath, origin).href),
   }),
   '/auth/return': async (sessions, browser, { ticket, query }) => ({
     cookie: await sessions.returnFromProvider(browser, ticket, query),
@@ -128,7 +136,8 @@ export class SignInRoutes {
     const { cookie, body = {} } = await take(this.#sessions, browser, step)
     if (cookie === undefined) return ok(body)
     const isSecure = socket instanceof TLSSocket || step.origin.startsWith('https:')
-    return ok(body, { 'set-cookie': formatSetCookie(pageSecret, { ...cookie, isSecure }) })
+    const setCookie = formatSetCookie(pageSecret, { ...cookie, isSecure, path: step.basePath })
+    return ok(body, { 'set-cookie': setCookie })
   }
 }
 
@@ -159,7 +168,8 @@ async function readStepBody(request: IncomingMessage): Promise<Step> {
   // Discard the JSON parser's error, because its message would quote the body and with it the API
   // key.
   const step = stepSchema.safeParse(await json(request).catch(() => undefined))
-  if (!step.success) throw invalid('the body must be a JSON object with the origin of the page')
+  if (!step.success)
+    throw invalid('the body must be a JSON object with the origin and the path of the page')
   return step.data
 }
 

@@ -31,7 +31,7 @@ async function listImports(name: string): Promise<{ atOnce: string[]; onDemand: 
 }
 
 test('a first visit needs only one script, one style sheet and an icon', async () => {
-  assert.deepEqual(named.toSorted(), ['/ui/icon.svg', '/ui/main.js', '/ui/style.css'])
+  assert.deepEqual(named.toSorted(), ['ui/icon.svg', 'ui/main.js', 'ui/style.css'])
   assert.doesNotMatch((await read('/ui/style.css')).body.toString(), /@import|url\(/)
   assert.deepEqual((await listImports('main.js')).atOnce, [])
 })
@@ -54,7 +54,7 @@ test('the scripts that load on demand exist, and have names that change with the
 })
 
 test('a first visit stays within its budget', async (t) => {
-  const files = await Promise.all(['/', ...named].map((path) => read(path, 'gzip')))
+  const files = await Promise.all(['', ...named].map((path) => read(`/${path}`, 'gzip')))
   const totalBytes = files.reduce((sum, { body }) => sum + body.length, 0)
   t.diagnostic(`${totalBytes} bytes`)
   assert.ok(totalBytes <= budgetBytes, `${totalBytes} bytes`)
