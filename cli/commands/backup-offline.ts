@@ -63,7 +63,9 @@ export function verifyOffline(
     out.line(`  queues:    ${contents.queues}`)
     const { archive } = contents
     if (archive === undefined) return
-    out.line(`  archive:   ${archive.entries} entries, until ${archive.completeTime}`)
+    const isPostdated = tools.isInFuture(Date.parse(archive.completeTime), Date.now())
+    const until = isPostdated ? 'an unknown time, because a clock is wrong' : archive.completeTime
+    out.line(`  archive:   ${archive.entries} entries, until ${until}`)
     out.line('Tasks, schedules and queues are counted as of the backup, without its archive.')
   })
 }
@@ -105,18 +107,16 @@ function assertEnvironmentNamesServer(location: string): void {
 }
 
 /**
- * Finds the newest complete backup. If a configuration was given, only the backups of its cluster
- * count. A damaged manifest causes an error instead of being skipped.
+ * Finds the newest complete backup (BACKUP-22). If a configuration was given, only the backups of
+ * its cluster count. It throws if the manifest with the latest date is damaged.
  */
 async function findNewestBackupId(opened: Awaited<ReturnType<typeof openSource>>): Promise<string> {
   const { tools, source, config } = opened
   const clusterName = config?.cluster.name
-  const others = new Set<string>()
-  for (const id of await tools.listBackups(source)) {
-    const manifest = await tools.readManifest(source, id)
-    if (manifest && manifest.clusterName === (clusterName ?? manifest.clusterName)) return id
-    if (manifest) others.add(manifest.clusterName)
-  }
+  const all = await tools.listCandidates(source, { fromCluster: clusterName })
+  const newest = all.find((one) => one.clusterName === (clusterName ?? one.clusterName))
+  if (newest !== undefined) return newest.backupId
+  const others = new Set(all.map((one) => one.clusterName))
   const whose = clusterName === undefined ? '' : ` of cluster ${clusterName}`
   const hint = others.size > 0 ? `; give an id to verify one of ${[...others].join(' or ')}` : ''
   throw new Error(`there is no complete backup${whose} at ${source.location}${hint}`)

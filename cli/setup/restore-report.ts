@@ -40,16 +40,31 @@ export function createRestoreReporter(out: Output, options: RestoreOptions, asks
 }
 
 function printPoint(out: Output, point: Restored['point'], options: RestoreOptions): void {
-  const { manifest, archive, completeMs, endMs, passedOver } = point
+  const { manifest, archive, completeMs, endMs, passedOver, misdated } = point
   const warn = (text: string): void => out.line(formatRow('warning', text))
   const what = archive === undefined ? 'without an archive' : 'and its archive'
   out.line(`backup/${manifest.backupId} of cluster ${manifest.clusterName}, ${what}`)
   // What a cutover keeps is known only when its backup has been checked.
   if (options.cutover !== undefined) return
-  out.line(formatRow('kept', `all that was acknowledged before ${formatIsoTime(completeMs)}`))
-  const partly = endMs > completeMs ? ', and perhaps some before' : ''
-  out.line(formatRow('lost', `all after ${formatIsoTime(endMs)}${partly}`))
-  if (archive !== undefined && Date.now() - archive.endMs < recentWriteMs) {
+  if (point.isPostdated) {
+    out.line(formatRow('kept', 'all that reached the backups, until an unknown time'))
+    out.line(formatRow('lost', 'all after that'))
+    warn(`the backups end at ${formatIsoTime(completeMs)}, so their clock or this one is wrong`)
+  } else {
+    out.line(formatRow('kept', `all that was acknowledged before ${formatIsoTime(completeMs)}`))
+    const partly = endMs > completeMs ? ', and perhaps some before' : ''
+    out.line(formatRow('lost', `all after ${formatIsoTime(endMs)}${partly}`))
+  }
+  if (misdated !== undefined) {
+    warn(
+      `backup ${misdated.backupId} is dated later but is earlier in the log, so a clock was ` +
+        'wrong; if it is of another cluster with this name, give its id to restore it instead',
+    )
+  }
+  if (archive?.hasClockGoneBack === true && point.toMs !== undefined) {
+    warn('a clock was set back; if it showed the time of --to twice, check which tasks are missing')
+  }
+  if (archive !== undefined && Math.abs(Date.now() - archive.endMs) < recentWriteMs) {
     warn(`${manifest.clusterName} wrote to its archive seconds ago; make sure that it has stopped`)
   }
   for (const problem of archive?.problems ?? []) warn(problem)
@@ -87,8 +102,9 @@ function printOutlook(out: Output, outlook: Outlook, options: RestoreOptions): v
   const waiting = `${tasks.awaitingSignals} jobs${where} wait for one`
   out.line(formatRow('signals', `later ones are lost, so send them again; ${waiting}`))
   if (options.stoppedAt !== undefined) return
-  const lastWrite = formatIsoTime(Math.max(point.manifest.completedMs, point.archive?.endMs ?? 0))
-  out.line(formatRow('stopped', `at an unknown time after ${lastWrite}; if you know it, give`))
+  const lastWrite = formatIsoTime(point.lastWriteMs)
+  const after = point.isPostdated ? '' : ` after ${lastWrite}`
+  out.line(formatRow('stopped', `at an unknown time${after}; if you know it, give`))
   out.line(formatRow('', '--stopped-at, so that at-most-once tasks that were due later can run'))
 }
 

@@ -218,12 +218,14 @@ async function askForPart(
   }
 }
 
-function buildBackupHeader(order: BackupRun, { clusterName, shards }: Topology): StartMarker {
+function buildBackupHeader(order: BackupRun, topology: Topology): StartMarker {
+  const { clusterName, shards, createdMs: foundedMs } = topology
   const { backupId, createdMs, scheduleId, recipients = [], keyFingerprints } = order
   const encryption = recipients.length > 0 ? { recipients } : {}
   return {
     backupId,
     clusterName,
+    foundedMs,
     shards,
     version,
     createdMs,

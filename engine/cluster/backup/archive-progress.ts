@@ -31,7 +31,11 @@ export type ExchangeProgress = (
 export function mergeSpans(one: Span, other: Span): Span {
   const [earlier, later] = one.last <= other.last ? [one, other] : [other, one]
   const after = later.after > earlier.last ? later.after : Math.min(one.after, other.after)
-  return { after, last: later.last, completeMs: Math.max(one.completeMs, other.completeMs) }
+  // The later entries' time wins even if it is earlier. Otherwise a clock that was 30 days fast
+  // would make the archive look current for 30 days (ARCHIVE-14).
+  const isNewer = later.last > earlier.last && later.completeMs > 0
+  const completeMs = isNewer ? later.completeMs : Math.max(one.completeMs, other.completeMs)
+  return { after, last: later.last, completeMs }
 }
 
 export class ArchiveProgress {

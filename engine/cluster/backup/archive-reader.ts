@@ -19,7 +19,6 @@ import {
 } from './archive-segment.ts'
 import {
   type ArchiveSurvey,
-  findFirstPath,
   findTooNewFile,
   hasLaterEntries,
   type SurveyedFile,
@@ -90,13 +89,12 @@ export class ArchiveReader {
   }
 
   private async readRuns(file: SurveyedFile, ranges: readonly Run[]): Promise<ArchivedRun[]> {
-    const { manifest } = this.survey
+    const { manifest, firstName } = this.survey
     const isInRange = (run: Run): boolean =>
       hasLaterEntries(manifest, run) &&
       ranges.some(
         (one) => one.group === run.group && one.after <= run.after && run.last <= one.last,
       )
-    const { name: firstName } = findFirstPath(manifest)
     const runs: ArchivedRun[] = []
     for (const { name, bytes } of await this.readSegments(file)) {
       if (name < firstName) continue

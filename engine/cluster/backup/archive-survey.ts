@@ -19,6 +19,7 @@ import {
   type SegmentHeader,
   type SegmentPath,
 } from './archive-segment.ts'
+import { computeTimes, mergeRuns, type RaftGroupTimes, type TimedRun } from './archive-times.ts'
 import type { Manifest } from './backup-folder.ts'
 import {
   type BackupStore,
@@ -36,11 +37,10 @@ const namedFilesMax = 20
 
 /** The summary of a segment file or a bundle. */
 export interface SurveyedFile extends SegmentPath {
-  /** The runs of its intact segments. Runs that touch or overlap are merged into one. */
-  readonly runs: readonly Run[]
+  /** The runs of its intact segments. Runs that continue each other are merged into one. */
+  readonly runs: readonly TimedRun[]
   /** The highest feature level of the segments that have entries after the backup. */
   readonly level: number
-  readonly endMs: number
   /** The keys of the segments that have entries after the backup. */
   readonly keys: readonly Omit<SegmentEncryption, 'nonce'>[]
   readonly damage: readonly string[]
@@ -57,12 +57,16 @@ export interface RaftGroupReach {
 
 export interface ArchiveSurvey {
   readonly manifest: Manifest
-  /** The segment files and bundles, sorted by time. */
+  /** Segments with earlier names were not read. */
+  readonly firstName: string
+  /** The segment files and bundles, sorted by the times in their names. */
   readonly segments: readonly SurveyedFile[]
   /** How far each Raft group can be restored, indexed by its id. */
   readonly groups: readonly RaftGroupReach[]
-  /** When the newest segment's entries were taken from the log. */
+  /** When the cluster last wrote to the archive or the backup (ARCHIVE-14). */
   readonly endMs: number
+  /** True if a clock was set back before or after the backup, so that some times do not count. */
+  readonly hasClockGoneBack: boolean
   /** Messages that describe gaps, and damaged or unreadable files. */
   readonly problems: readonly string[]
 }
@@ -94,23 +98,26 @@ export function surveyArchive(
 /** Surveys a growing archive repeatedly. It reads a file again only if its size has changed. */
 export class ArchiveSurveyor {
   private readonly manifest: Manifest
+  /** No segment before this path belongs to the backup's archive. */
+  private readonly first: SegmentPath
   /** The summaries by folder, and then by the file's name and size. */
   private readonly known = new Map<string, Map<string, SurveyedFile>>()
   /** A node uses one key for an hour, so the summaries share these objects. */
   private readonly keys = new Map<string, SurveyedFile['keys'][number]>()
 
-  constructor(manifest: Manifest) {
+  /** `fromMs` is needed if the archive goes on under names from before the backup's date. */
+  constructor(manifest: Manifest, fromMs: number = manifest.createdMs) {
     this.manifest = manifest
+    this.first = buildSegmentPath(manifest.scheduleId ?? '', fromMs - namingSlackMs)
   }
 
   async survey(
     store: BackupStore,
     options: SurveyOptions = {},
   ): Promise<ArchiveSurvey | undefined> {
-    const { manifest } = this
+    const { manifest, first } = this
     const { scheduleId } = manifest
     if (scheduleId === undefined) return undefined
-    const first = findFirstPath(manifest)
     const folders = (await store.folders())
       .filter((folder) => isArchiveFolder(folder, scheduleId) && folder >= first.folder)
       .sort()
@@ -134,21 +141,27 @@ export class ArchiveSurveyor {
       segments.flatMap((file) => file.runs),
       ({ group }) => group,
     )
-    const groups = manifest.parts.map((part) =>
+    const reaches = manifest.parts.map((part) =>
       computeReach(manifest, part, runs.get(part.group) ?? []),
     )
+    const groups = reaches.map(({ last, highest, completeMs }) => ({ last, highest, completeMs }))
     const problems = [
       ...(unreadable.length > 0 ? [describeUnreadable(unreadable)] : []),
       ...segments.flatMap(({ damage }) => damage),
       ...groups.flatMap(describeGap),
     ]
-    const endMs = segments.reduce((most, file) => Math.max(most, file.endMs), 0)
-    return { manifest, segments, groups, endMs, problems }
+    // An idle Raft group keeps the times of a fast clock, since no later entry contradicts them.
+    const corrected = reaches.filter(({ hasClockGoneBack }) => hasClockGoneBack)
+    const hasClockGoneBack = corrected.length > 0
+    const endMs = hasClockGoneBack
+      ? Math.min(...corrected.map((one) => one.endMs))
+      : Math.max(0, ...reaches.map((one) => one.endMs))
+    return { manifest, firstName: first.name, segments, groups, endMs, hasClockGoneBack, problems }
   }
 
   /** Brings a folder's summaries up to date, and returns the files that could not be read. */
   private async surveyFolder(store: BackupStore, folder: string): Promise<UnreadableFile[]> {
-    const { name: firstName } = findFirstPath(this.manifest)
+    const { name: firstName } = this.first
     for (let listings = 1; ; listings += 1) {
       const files = (await store.files(folder)).filter(
         ({ name }) => isBundleName(name) || (isSegmentName(name) && name >= firstName),
@@ -175,7 +188,7 @@ export class ArchiveSurveyor {
 
   private async summarize(store: BackupStore, file: SegmentPath): Promise<SurveyedFile> {
     const { manifest } = this
-    const { name: firstName } = findFirstPath(manifest)
+    const { name: firstName } = this.first
     const headers: SegmentHeader[] = []
     const damage: string[] = []
     const noteDamage = (error: unknown): [] => {
@@ -196,9 +209,8 @@ export class ArchiveSurveyor {
     const needed = headers.filter(({ runs }) => runs.some((run) => hasLaterEntries(manifest, run)))
     return {
       ...file,
-      runs: mergeRuns(headers.flatMap(({ runs }) => runs)),
+      runs: mergeRuns(headers.flatMap(listTimedRuns)),
       level: needed.reduce((most, { level }) => Math.max(most, level), 0),
-      endMs: headers.reduce((most, { cutMs }) => Math.max(most, cutMs), 0),
       keys: [...new Set(needed.flatMap(({ encryption: one }) => (one ? [this.share(one)] : [])))],
       damage,
     }
@@ -211,48 +223,41 @@ export class ArchiveSurveyor {
   }
 }
 
-/** Returns the path before which no segment belongs to this backup's archive. */
-export function findFirstPath({ scheduleId = '', createdMs }: Manifest): SegmentPath {
-  return buildSegmentPath(scheduleId, createdMs - namingSlackMs)
-}
-
 /** Returns whether a run has entries that are not in the backup's snapshot. */
 export function hasLaterEntries({ parts }: Manifest, { group, after, last }: Run): boolean {
   return last > Math.max(after, parts[group]?.index ?? 0)
 }
 
-function mergeRuns(runs: readonly Run[]): Run[] {
-  const merged: Run[] = []
-  for (const run of runs.toSorted((a, b) => a.group - b.group || a.after - b.after)) {
-    const { group, after, last, completeMs = 0 } = run
-    const previous = merged.at(-1)
-    if (previous?.group !== group || after > previous.last) {
-      merged.push({ group, after, last, completeMs })
-      continue
-    }
-    merged[merged.length - 1] = {
-      ...previous,
-      last: Math.max(previous.last, last),
-      completeMs: Math.max(previous.completeMs ?? 0, completeMs),
-    }
-  }
-  return merged
+function listTimedRuns({ runs, cutMs }: SegmentHeader): TimedRun[] {
+  return runs.map(({ group, after, last, completeMs = 0 }) => {
+    return { group, after, last, completeMs, firstCutMs: cutMs, lastCutMs: cutMs }
+  })
 }
 
-/** Computes how far the runs continue a snapshot without a gap (ARCHIVE-6). */
+/** Computes how far the runs continue a snapshot without a gap (ARCHIVE-6), and until when. */
 function computeReach(
-  { createdMs }: Manifest,
-  part: PartSummary,
-  runs: readonly Run[],
-): RaftGroupReach {
-  let [last, highest, completeMs] = [part.index, part.index, createdMs]
+  { createdMs, completedMs }: Manifest,
+  { group, index }: PartSummary,
+  runs: readonly TimedRun[],
+): RaftGroupReach & RaftGroupTimes {
+  let [last, highest] = [index, index]
   for (const run of runs.toSorted((a, b) => a.after - b.after)) {
     highest = Math.max(highest, run.last)
     if (run.after > last) continue
     last = Math.max(last, run.last)
-    completeMs = Math.max(completeMs, run.completeMs ?? 0)
   }
-  return { last, highest, completeMs }
+  // The snapshot counts as a run, because its clock may have been wrong too.
+  const times = { completeMs: createdMs, firstCutMs: createdMs, lastCutMs: completedMs }
+  const all = [{ group, after: index, last: index, ...times }, ...runs]
+  const { completeMs } = computeTimes(all.filter((run) => run.last <= last))
+  return { ...computeTimes(all), last, highest, completeMs }
+}
+
+/** Returns each Raft group's runs that a restore can apply, because no gap lies before them. */
+export function groupUsableRuns({ segments, groups }: ArchiveSurvey): Map<number, TimedRun[]> {
+  const isUsable = ({ group, last }: Run): boolean => last <= (groups[group]?.last ?? 0)
+  const usable = segments.flatMap(({ runs }) => runs.filter(isUsable))
+  return Map.groupBy(usable, ({ group }) => group)
 }
 
 /** Finds a file that a restore needs, but whose entries are too new for this build. */

@@ -35,6 +35,8 @@ const manifestBytesMax = 4 << 20
 export interface StartMarker {
   readonly backupId: string
   readonly clusterName: string
+  /** Tells apart clusters that have had the same name. Versions up to 0.11.0 did not write it. */
+  readonly foundedMs?: number | undefined
   readonly shards: number
   readonly version: string
   readonly createdMs: number
@@ -117,7 +119,7 @@ export async function readMoved(store: BackupStore, id: string): Promise<string 
   return (read as { readonly movedTo: string } | undefined)?.movedTo
 }
 
-/** Lists the folders at a location that are named like backups, newest first. */
+/** Lists the folders at a location that are named like backups, with the latest date first. */
 export async function listBackups(store: BackupStore): Promise<string[]> {
   return (await store.folders()).filter(isBackupId).sort().toReversed()
 }

@@ -21,7 +21,7 @@ function locationFor(t: TestContext) {
   async function add(
     hour: number,
     more: object = {},
-    { suffix = scheduleId, isComplete = true } = {},
+    { suffix = scheduleId, isComplete = true, index = hour } = {},
   ) {
     const createdMs = hour * hourMs
     const backupId = formatBackupId(createdMs, suffix)
@@ -36,12 +36,12 @@ function locationFor(t: TestContext) {
     }
     await beginBackup(store, begun)
     await store.write(backupId, partName(0), [Buffer.from('abc')])
-    const parts = [{ group: 0, index: 1, term: 1, rows: 0, checksum: 0, bytes: 3 }]
+    const parts = [{ group: 0, index, term: 1, rows: 0, checksum: 0, bytes: 3 }]
     if (isComplete) await completeBackup(store, { ...begun, completedMs: createdMs, parts })
     return backupId
   }
-  const prune = (succeededId: string, endedId = succeededId) =>
-    pruneBackups(store, { scheduleId, endedId, succeededId, keepLast: 1, keepDays: 0, ...hourly })
+  const prune = (succeededId: string, endedId = succeededId, keepLast = 1) =>
+    pruneBackups(store, { scheduleId, endedId, succeededId, keepLast, keepDays: 0, ...hourly })
   const path = (...names: string[]): string => join(store.location, ...names)
   return { add, prune, path, names: (...names: string[]) => readdirSync(path(...names)).sort() }
 }
@@ -92,6 +92,21 @@ test('nothing complete is deleted unless the last success is whole (BACKUP-14)',
   rmSync(path(all[2], 'manifest.json'))
   await prune(all[2])
   assert.deepEqual(names(), all)
+})
+
+test('a backup from a slow clock stays while a restore needs it (BACKUP-14)', async (t) => {
+  const { add, prune, names } = locationFor(t)
+  const before = await add(100)
+  const slow = await add(1, {}, { index: 101 })
+  const stillSlow = await add(2, {}, { index: 102 })
+  // A deposed leader may still prune after the backup that it knows as the last.
+  await prune(before)
+  assert.deepEqual(names(), [slow, stillSlow, before])
+  const after = await add(101, {}, { index: 103 })
+  await prune(after, after, 2)
+  assert.deepEqual(names(), [slow, before, after])
+  await prune(after)
+  assert.deepEqual(names(), [after])
 })
 
 test('the newest ones stay, and the last of each recent day (BACKUP-14)', () => {

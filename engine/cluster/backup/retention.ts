@@ -4,7 +4,7 @@
 //       their names and in their start markers. Another cluster of the same name has a different
 //       id.
 //   BACKUP-14. A complete backup is deleted only if the schedule's last successful backup exists
-//       with all its files, and that one is never deleted.
+//       with all its files. Neither that one nor one that is further in the log is ever deleted.
 //   ARCHIVE-10. The archived log is kept from the time of the oldest retained backup onwards.
 
 import { isBundleName } from './archive-bundle.ts'
@@ -24,6 +24,7 @@ import {
   removeBackup,
   removeStrayParts,
 } from './backup-folder.ts'
+import { findArchiveStart, positionOf } from './backup-order.ts'
 import type { BackupStore } from './backup-store.ts'
 import { requestAll } from './read-ahead.ts'
 
@@ -55,13 +56,34 @@ export async function pruneBackups(store: BackupStore, order: PruneRequest): Pro
   if (newest !== undefined) {
     await assertPartsPresent(store, newest)
     await removeStrayParts(store, newest).catch(note)
-    const expired = findExpiredBackups(complete, newest, order)
+    const expired = spareNeededBackups(
+      findExpiredBackups(complete, newest, order),
+      complete,
+      newest,
+    )
     for (const { backupId } of expired.toReversed()) await removeBackup(store, backupId).catch(note)
     const kept = complete.filter((backup) => !expired.includes(backup))
     const oldestMs = Math.min(...kept.map(({ createdMs }) => createdMs))
     await pruneArchive(store, order.scheduleId, oldestMs).catch(note)
   }
   if (failures.length > 0) throw failures[0]
+}
+
+/**
+ * Returns those of the backups with expired dates that can really go. A backup that was taken under
+ * a slow clock looks old, but may be the newest of all (BACKUP-14). Or it marks where the archive
+ * of a retained backup goes on, which would have a gap without the segments of that date.
+ */
+function spareNeededBackups(
+  expired: readonly Manifest[],
+  complete: readonly Manifest[],
+  newest: Manifest,
+): Manifest[] {
+  const retained = complete.filter(
+    (backup) => !expired.includes(backup) && backup.createdMs <= newest.createdMs,
+  )
+  const starts = new Set(retained.map((backup) => findArchiveStart(backup, complete)))
+  return expired.filter((backup) => !starts.has(backup) && positionOf(backup) <= positionOf(newest))
 }
 
 /**
@@ -79,7 +101,7 @@ async function pruneArchive(store: BackupStore, scheduleId: string, oldestMs: nu
 }
 
 /**
- * Returns the expired backups among `backups`, which must be sorted newest first.
+ * Returns the expired backups among `backups`, which must have the latest date first.
  *
  * Days count back from `newest` and not from now, so that an outage expires nothing. Backups that a
  * wrong clock dated after `newest` are kept, and count towards no limit. `keepLast` counts the
@@ -104,7 +126,7 @@ export function findExpiredBackups<B extends Pick<Manifest, 'createdMs'>>(
 }
 
 /**
- * Lists the schedule's complete and incomplete backups, newest first. A backup with an unreadable
+ * Lists the schedule's complete and incomplete backups by falling date. A backup with an unreadable
  * marker or manifest is left out, so that an operator can inspect it.
  */
 async function listOwnBackups(

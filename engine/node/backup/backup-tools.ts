@@ -4,13 +4,15 @@ export { readIdentities } from '#engine/cluster/backup/age-stream'
 export {
   listBackups,
   noteVerified,
+  type Manifest,
   readManifest,
   readMoved,
 } from '#engine/cluster/backup/backup-folder'
 export { describeBackup } from '#engine/cluster/backup/backup-listing'
+export { isInFuture, sortNewestFirst } from '#engine/cluster/backup/backup-order'
 export { openBackupStore } from '#engine/cluster/backup/open-store'
 export { locationProblem, parseConfiguredMs } from '#engine/kernel/backup-config'
 export { holdsData } from '#storage'
-export { readCompleteManifest } from '../restore/restore-point.ts'
+export { listCandidates, readCompleteManifest } from '../restore/restore-point.ts'
 export { ArchivedMoment, NoArchiveError } from '../undelete/archived-moment.ts'
 export { scratchConfig, verifyByRestoring } from './verify-backup.ts'

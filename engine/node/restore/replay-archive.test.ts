@@ -7,6 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { type RaftGroupId, logIndex, type Term } from '#base/brand'
+import { systemClock } from '#base/clock'
 import { ArchiveReader } from '#engine/cluster/backup/archive-reader'
 import { encodeSegment, type Run, buildSegmentPath } from '#engine/cluster/backup/archive-segment'
 import { surveyArchive } from '#engine/cluster/backup/archive-survey'
@@ -14,6 +15,7 @@ import { formatBackupId, beginBackup, completeBackup } from '#engine/cluster/bac
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { partName } from '#engine/cluster/backup/part-file'
 import { pruneBackups } from '#engine/cluster/backup/retention'
+import { backupMs, MemoryArchive } from '#engine/cluster/backup/testing/memory-archive'
 import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
 import { decodeMeta } from '#engine/shard/codec/record-codec'
 import { anyDefinition, temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
@@ -105,20 +107,61 @@ test('a damaged segment is a gap, and nothing after it is restored (ARCHIVE-6)',
   assert.match(problems, /fails its checksum,the archive of shard 1 has a gap after entry 3/)
 })
 
-test('a restore that picks a newer manual backup reports the archive that it passed over', async (t) => {
-  const { source } = await archiveOf(t, [span(0, 3), span(5, 9)])
+/** Adds a scheduled backup before entry 1, and a manual one whose parts have these indexes. */
+async function addBackups(source: DirectoryStore, manualMs: number, indexes: readonly number[]) {
   const scheduled = manifestAt(0)
-  const { scheduleId: _, ...manual } = manifestAt(4_000)
+  const { scheduleId: _, parts, ...rest } = manifestAt(manualMs)
+  const manual = {
+    ...rest,
+    parts: parts.map((one) => ({ ...one, index: indexes[one.group] ?? 0 })),
+  }
   for (const manifest of [scheduled, manual]) {
     await beginBackup(source, manifest)
     for (const raftGroup of [0, shard])
       await source.write(manifest.backupId, partName(raftGroup), [])
     await completeBackup(source, manifest)
   }
+  return { scheduled, manual }
+}
+
+test('a restore that picks a newer manual backup reports the archive that it passed over', async (t) => {
+  const { source } = await archiveOf(t, [span(0, 3), span(5, 9)])
+  const { scheduled, manual } = await addBackups(source, 4_000, [1, 4])
   const { manifest, passedOver } = await choosePoint(source, {})
   assert.equal(manifest.backupId, manual.backupId)
   assert.partialDeepStrictEqual(passedOver, { manifest: scheduled, endMs: 99_000 })
   assert.match(passedOver?.archive?.problems.join() ?? '', /shard 1 has a gap after entry 3/)
+})
+
+test('the log decides between a manual backup and the archive, and not the date (BACKUP-22)', async (t) => {
+  const fast = await archiveOf(t, [span(0, 9)])
+  const { scheduled } = await addBackups(fast.source, 720 * hourMs, [0, 4])
+  assert.equal((await choosePoint(fast.source, {})).manifest.backupId, scheduled.backupId)
+  const slow = await archiveOf(t, [span(0, 9)])
+  const { manual } = await addBackups(slow.source, -hourMs, [1, 12])
+  assert.equal((await choosePoint(slow.source, {})).manifest.backupId, manual.backupId)
+})
+
+test("one node's fast clock does not move the end of the archive (ARCHIVE-14)", async () => {
+  const source = new MemoryArchive()
+  await source.addBackup()
+  source.addEntry(backupMs + 4_000, 1)
+  source.addSegment(backupMs + 720 * hourMs, [{ group: 1, after: 1, last: 1 }])
+  const point = await choosePoint(source, { clock: { ...systemClock, wallMs: () => backupMs } })
+  assert.deepEqual([point.completeMs, point.endMs], [backupMs + 4_000, backupMs + 4_000])
+})
+
+test('a healthy restore reads each manifest once, and only the archive after its backup', async () => {
+  const source = new MemoryArchive()
+  const { backupId } = await source.addBackup()
+  await source.write(formatBackupId(0, scheduleId), 'begun.json', [])
+  source.addEntry(backupMs - hourMs, 1)
+  for (const index of [1, 2, 3]) source.addEntry(backupMs + index * 4_000, index)
+  await choosePoint(source, {})
+  assert.equal(source.readCount, 2 + 3)
+  source.readCount = 0
+  await choosePoint(source, { backupId })
+  assert.equal(source.readCount, 1 + 3)
 })
 
 test('an archive of a different history is detected by overlapping entries or by the state hash (ARCHIVE-7)', async (t) => {

@@ -1,7 +1,8 @@
 // Chooses the point to restore to: a backup, the archive of log entries that continues it, and a
 // time. It only reads, so an error here leaves the data directory unchanged.
 
-import { type ArchiveSurvey, surveyArchive } from '#engine/cluster/backup/archive-survey'
+import { type Clock, systemClock } from '#base/clock'
+import type { ArchiveSurvey } from '#engine/cluster/backup/archive-survey'
 import {
   listBackups,
   type Manifest,
@@ -9,7 +10,14 @@ import {
   readManifest,
   parseBackupTime,
 } from '#engine/cluster/backup/backup-folder'
+import {
+  isInFuture,
+  mayBeOfOneCluster,
+  positionOf,
+  sortNewestFirst,
+} from '#engine/cluster/backup/backup-order'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
+import { chooseBackupBefore, surveyChain, wasArchivedAt } from './backup-chain.ts'
 
 export class RestoreError extends Error {
   override readonly name = 'RestoreError'
@@ -26,6 +34,7 @@ export interface PointRequest {
   readonly ignoresArchive?: boolean | undefined
   /** If true, files of the archive that the location does not return count as a gap. */
   readonly skipsUnreadable?: boolean | undefined
+  readonly clock?: Clock
 }
 
 export interface RestorePoint {
@@ -36,6 +45,12 @@ export interface RestorePoint {
   readonly completeMs: number
   /** Nothing that happened after this time is restored. */
   readonly endMs: number
+  /** When the old cluster last wrote to the backup or its archive. */
+  readonly lastWriteMs: number
+  /** True if `completeMs` is in the future, so it does not say how much is restored. */
+  readonly isPostdated: boolean
+  /** A backup of the same cluster name that has a later date, but was not taken later. */
+  readonly misdated?: Manifest | undefined
   /**
    * An older backup that was not chosen. Its archive is incomplete, but may hold later changes than
    * this point.
@@ -60,15 +75,42 @@ export async function choosePoint(source: BackupStore, asked: PointRequest): Pro
     const which = asked.toMs === undefined ? '' : ` from before ${formatIsoTime(asked.toMs)}`
     throw new RestoreError(`there is no complete backup${which} at ${source.location}`)
   }
-  // Prefer the newest scheduled backup. Only scheduled backups have an archive, and it usually
-  // reaches past any later manual backup.
+  if (asked.toMs !== undefined) {
+    const chosen = await chooseBackupBefore(source, candidates, asked.toMs)
+    return await resolvePoint(source, chosen ?? newest, asked)
+  }
+  const misdated = candidates.find(({ createdMs }) => createdMs > newest.createdMs)
+  return { ...(await chooseLatestPoint(source, candidates, newest, asked)), misdated }
+}
+
+/**
+ * Prefers the newest scheduled backup. Only scheduled backups have an archive, and it usually
+ * reaches past any later manual backup.
+ */
+async function chooseLatestPoint(
+  source: BackupStore,
+  candidates: readonly Manifest[],
+  newest: Manifest,
+  asked: PointRequest,
+): Promise<RestorePoint> {
   const scheduled = candidates.find(({ scheduleId }) => scheduleId !== undefined) ?? newest
   const point = await resolvePoint(source, scheduled, asked)
-  const isBest = scheduled === newest || point.completeMs > newest.createdMs
-  if (isBest) return point
+  if (scheduled === newest || reachesPast(point, newest)) return point
   const manual = await resolvePoint(source, newest, asked)
-  const { problems = [], endMs = 0 } = point.archive ?? {}
-  return problems.length > 0 || endMs > newest.createdMs ? { ...manual, passedOver: point } : manual
+  const { problems = [], groups = [] } = point.archive ?? {}
+  const hasLater = groups.some(({ highest }, id) => highest > (newest.parts[id]?.index ?? 0))
+  return problems.length > 0 || hasLater ? { ...manual, passedOver: point } : manual
+}
+
+/** Returns whether the point's archive has every write from before the manual backup began. */
+function reachesPast({ manifest, archive, completeMs }: RestorePoint, manual: Manifest): boolean {
+  if (archive === undefined || !mayBeOfOneCluster(manifest, manual)) return false
+  const { groups } = archive
+  if (manual.parts.every(({ group, index }) => (groups[group]?.last ?? 0) >= index)) return true
+  // A long backup copies its last shard much later than its first. If the cluster is lost right
+  // afterwards, the archive lacks seconds of the last shard, but the backup minutes of the first.
+  const hasGap = groups.some(({ last, highest }) => last < highest)
+  return !hasGap && (groups[0]?.last ?? 0) >= positionOf(manual) && completeMs > manual.createdMs
 }
 
 /**
@@ -90,10 +132,10 @@ export async function readCompleteManifest(
   )
 }
 
-/** Returns the backups that were completed by `toMs`, newest first. */
+/** Returns the backups that were completed by `toMs`, newest first (BACKUP-22). */
 export async function listCandidates(
   source: BackupStore,
-  { toMs = Infinity, fromCluster }: PointRequest,
+  { toMs = Infinity, fromCluster, clock = systemClock }: PointRequest,
 ): Promise<Manifest[]> {
   const found: Manifest[] = []
   for (const id of await listBackups(source)) {
@@ -106,7 +148,7 @@ export async function listCandidates(
     )
     if (manifest !== undefined && manifest.completedMs <= toMs) found.push(manifest)
   }
-  return found
+  return sortNewestFirst(found, clock.wallMs())
 }
 
 /**
@@ -135,23 +177,28 @@ function selectCluster(
 async function resolvePoint(
   source: BackupStore,
   manifest: Manifest,
-  { toMs, ignoresArchive, skipsUnreadable }: PointRequest,
+  { toMs, ignoresArchive, skipsUnreadable, clock = systemClock }: PointRequest,
 ): Promise<RestorePoint> {
   const { backupId, createdMs, completedMs } = manifest
   const archive = ignoresArchive
     ? undefined
-    : await surveyArchive(source, manifest, { skipsUnreadable })
+    : await surveyChain(source, manifest, { skipsUnreadable, nowMs: clock.wallMs() })
   const times = archive?.groups.map((raftGroup) => raftGroup.completeMs) ?? [createdMs]
   const completeMs = Math.min(...times)
-  if (toMs === undefined) {
-    return {
-      manifest,
-      archive,
-      toMs,
-      completeMs,
-      endMs: Math.max(completedMs, archive?.endMs ?? 0),
-    }
+  // If one node's clock was fast while it led an idle shard, no later entry contradicts its times.
+  const endMs = archive?.endMs ?? completedMs
+  const lastWriteMs = isInFuture(endMs, clock.wallMs()) ? completeMs : endMs
+  const isPostdated = isInFuture(toMs ?? completeMs, clock.wallMs())
+  const whole = {
+    manifest,
+    archive,
+    toMs,
+    completeMs,
+    endMs: lastWriteMs,
+    lastWriteMs,
+    isPostdated,
   }
+  if (toMs === undefined) return whole
   const refusal = `backup ${backupId} can not be restored to ${formatIsoTime(toMs)}`
   if (toMs < completedMs) {
     throw new RestoreError(
@@ -161,10 +208,11 @@ async function resolvePoint(
   if (archive === undefined) {
     throw new RestoreError(`${refusal}: no archive continues it; that needs backup.continuous`)
   }
-  if (toMs > completeMs) {
+  // A clock that was slow at the end makes the archive seem to end before times that it covers.
+  if (toMs > completeMs && !(archive.hasClockGoneBack && wasArchivedAt(archive, toMs))) {
     const reach = `the archive is complete only until ${formatIsoTime(completeMs)}`
     const remedy = 'give an earlier time, or none to restore all that there is'
     throw new RestoreError(`${refusal}: ${[reach, ...archive.problems, remedy].join('; ')}`)
   }
-  return { manifest, archive, toMs, completeMs: toMs, endMs: toMs }
+  return { ...whole, completeMs: toMs, endMs: toMs }
 }

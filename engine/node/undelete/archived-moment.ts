@@ -15,17 +15,12 @@ import type { RaftGroupId } from '#base/brand'
 import { pause, systemClock } from '#base/clock'
 import { ArchiveReader } from '#engine/cluster/backup/archive-reader'
 import { type ArchiveSurvey, ArchiveSurveyor } from '#engine/cluster/backup/archive-survey'
-import {
-  ignoreDamage,
-  listBackups,
-  type Manifest,
-  parseBackupTime,
-  readManifest,
-  verifyPart,
-} from '#engine/cluster/backup/backup-folder'
+import { type Manifest, verifyPart } from '#engine/cluster/backup/backup-folder'
+import { findArchiveStart, sortNewestFirst } from '#engine/cluster/backup/backup-order'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import type { ScheduleFilter, TaskFilter } from '#proto'
 import { keys, openStateStore, type Row } from '#storage'
+import { chooseBackupBefore, readIntactManifests } from '../restore/backup-chain.ts'
 import { openOfflineRaftGroup } from '../restore/offline-raft-group.ts'
 import { replayArchive } from '../restore/replay-archive.ts'
 import type { RemovedRecord, ScheduleCandidate, TaskCandidate } from './candidates.ts'
@@ -64,6 +59,12 @@ export interface Present {
   readonly commitIndexes: ReadonlyMap<number, number>
 }
 
+/** A backup, and the date from which on the files of its archive are named. */
+interface Chain {
+  readonly manifest: Manifest
+  readonly fromMs: number
+}
+
 interface RemovedByOperation {
   readonly taskKeys: ReadonlySet<string>
   readonly schedules: readonly ScheduleCandidate[]
@@ -81,22 +82,22 @@ export class ArchivedMoment {
   private readonly shards: readonly RaftGroupId[]
   private readonly replayed = new Map<number, ReplayedShard>()
 
-  private constructor(request: MomentRequest, manifest: Manifest, stores: ScratchStores) {
+  private constructor(request: MomentRequest, { manifest, fromMs }: Chain, stores: ScratchStores) {
     this.request = request
     this.stores = stores
-    this.surveyor = new ArchiveSurveyor(manifest)
+    this.surveyor = new ArchiveSurveyor(manifest, fromMs)
     this.shards = manifest.parts.slice(1).map(({ group }) => group as RaftGroupId)
     this.tasks = new PastTasks(this.replayed, request.atMs)
     this.schedules = new PastSchedules(this.replayed)
   }
 
   static async open(request: MomentRequest): Promise<ArchivedMoment> {
-    const manifest = await chooseBackup(request)
+    const chain = await chooseChain(request)
     const state = await openStateStore(join(request.scratch, 'state'))
     const removed = await openStateStore(join(request.scratch, 'removed'))
-    const moment = new ArchivedMoment(request, manifest, { state, removed })
+    const moment = new ArchivedMoment(request, chain, { state, removed })
     try {
-      await moment.unpack(manifest)
+      await moment.unpack(chain.manifest)
       return moment
     } catch (error) {
       await moment.close()
@@ -273,13 +274,12 @@ const formatTime = (ms: number): string => new Date(ms).toISOString()
  * archive of a cluster that this one was restored from would not show what has run since the
  * restore.
  */
-async function chooseBackup({ source, clusterName, atMs }: MomentRequest): Promise<Manifest> {
-  for (const id of await listBackups(source)) {
-    if (parseBackupTime(id) > atMs) continue
-    const manifest = await readManifest(source, id).catch(ignoreDamage)
-    if (manifest?.clusterName !== clusterName || manifest.scheduleId === undefined) continue
-    if (manifest.completedMs <= atMs) return manifest
-  }
+async function chooseChain({ source, clusterName, atMs }: MomentRequest): Promise<Chain> {
+  const own = (await readIntactManifests(source)).filter((one) => one.clusterName === clusterName)
+  const earlier = own.filter(({ completedMs }) => completedMs <= atMs)
+  const sorted = sortNewestFirst(earlier, systemClock.wallMs())
+  const manifest = await chooseBackupBefore(source, sorted, atMs)
+  if (manifest !== undefined) return { manifest, fromMs: findArchiveStart(manifest, own).createdMs }
   throw new NoArchiveError(
     `${source.location} has no scheduled backup of cluster ${clusterName} from before ` +
       `${formatTime(atMs)}; "schedctl backup list -o wide" shows what there is`,

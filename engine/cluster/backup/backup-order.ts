@@ -1,0 +1,84 @@
+// Decides which backup is the newest. A backup's id and times come from the clock of the node that
+// began it. After a clock was 30 days fast, the backup with the latest date is one that later
+// backups have long replaced, so dates cannot decide.
+//   BACKUP-22. Of two backups of one cluster, the newer is the one that is further in the log.
+//
+// Log indexes of different clusters say nothing about each other, even if a cluster was created
+// again under the same name. So the backups are first divided into "histories", one for each
+// cluster, and only the histories are ordered by date.
+
+import { namingSlackMs } from './archive-segment.ts'
+import type { Manifest } from './backup-folder.ts'
+
+/** A restore raises the log indexes by this much (BACKUP-6), which ordinary use hardly does. */
+const generationIndexes = 2 ** 32
+
+/** Returns whether a clock that showed `ms` was ahead, if the clock that shows `nowMs` is right. */
+export const isInFuture = (ms: number, nowMs: number): boolean => ms > nowMs + namingSlackMs
+
+/**
+ * Every backup commits entries to the metadata group before it copies that group's part, so this
+ * index grows from backup to backup, even in an idle cluster.
+ */
+export const positionOf = ({ parts }: Manifest): number => parts[0]?.index ?? 0
+
+/** Sorts backups newest first. Those of one cluster stay together. */
+export function sortNewestFirst(backups: readonly Manifest[], nowMs: number): Manifest[] {
+  const histories = divideIntoHistories(backups).map((history) => {
+    const sorted = history.toSorted(compareByLog)
+    return { sorted, newest: sorted[0] as Manifest }
+  })
+  const generationOf = (backup: Manifest) => Math.floor(positionOf(backup) / generationIndexes)
+  // A cluster that was lost under a fast clock must not hide the one that was restored from it.
+  const dateOf = (newest: Manifest): number =>
+    isInFuture(newest.createdMs, nowMs) &&
+    backups.some((other) => generationOf(other) > generationOf(newest))
+      ? 0
+      : newest.createdMs
+  return histories
+    .sort((a, b) => dateOf(b.newest) - dateOf(a.newest))
+    .flatMap(({ sorted }) => sorted)
+}
+
+/** Puts the backup first that is further in the log. */
+function compareByLog(a: Manifest, b: Manifest): number {
+  const sumIndexes = ({ parts }: Manifest) => parts.reduce((sum, { index }) => sum + index, 0)
+  return positionOf(b) - positionOf(a) || sumIndexes(b) - sumIndexes(a) || b.createdMs - a.createdMs
+}
+
+function divideIntoHistories(backups: readonly Manifest[]): Manifest[][] {
+  const scheduled = backups.filter(({ scheduleId }) => scheduleId !== undefined)
+  const histories = [
+    ...Map.groupBy(scheduled, (one) => `${one.clusterName} ${one.scheduleId}`).values(),
+  ]
+  // A manual backup of an earlier release may fit several histories. It joins the nearest in time.
+  for (const manual of backups.filter(({ scheduleId }) => scheduleId === undefined)) {
+    const measureDistance = (history: readonly Manifest[]): number =>
+      Math.min(...history.map(({ createdMs }) => Math.abs(createdMs - manual.createdMs)))
+    const [nearest] = histories
+      .filter((history) => history.every((other) => mayBeOfOneCluster(manual, other)))
+      .sort((a, b) => measureDistance(a) - measureDistance(b))
+    if (nearest === undefined) histories.push([manual])
+    else nearest.push(manual)
+  }
+  return histories
+}
+
+export function mayBeOfOneCluster(a: Manifest, b: Manifest): boolean {
+  if (a.clusterName !== b.clusterName || a.shards !== b.shards) return false
+  if (a.foundedMs !== undefined && b.foundedMs !== undefined) return a.foundedMs === b.foundedMs
+  // At most one of them says when its cluster was founded, and the other cannot be from before.
+  const [older, newer] = a.foundedMs === undefined ? [a, b] : [b, a]
+  return older.createdMs >= (newer.foundedMs ?? -Infinity)
+}
+
+/**
+ * Returns the backup from whose date on the archive after `base` is named. A segment is never named
+ * earlier than the schedule's last backup (archive-target.ts). That is normally `base` itself, but
+ * if the clock has gone back, a later backup has an earlier date, and so have its segments.
+ */
+export function findArchiveStart(base: Manifest, backups: readonly Manifest[]): Manifest {
+  return backups
+    .filter((one) => one.scheduleId === base.scheduleId && positionOf(one) > positionOf(base))
+    .reduce((first, one) => (one.createdMs < first.createdMs ? one : first), base)
+}
