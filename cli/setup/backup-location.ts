@@ -96,14 +96,7 @@ export function adoptS3Variables({ backup, files }: BackupPlan, env: Environment
   }
 }
 
-export interface FoundBackup {
-  readonly backupId: string
-  /** This is absent if the backup was taken by hand. */
-  readonly scheduleId?: string | undefined
-  readonly keyFingerprints?: Readonly<Record<string, string>> | undefined
-  readonly clusterName: string
-  readonly completedMs: number
-}
+export type FoundBackup = backupTools.Manifest
 
 /** Lists the complete backups at the location, newest first. Throws if it cannot be read. */
 export async function findBackups({ location = '', s3 }: BackupConfig): Promise<FoundBackup[]> {
@@ -115,7 +108,7 @@ export async function findBackups({ location = '', s3 }: BackupConfig): Promise<
       const manifest = await backupTools.readManifest(store, id).catch(() => undefined)
       if (manifest) found.push(manifest)
     }
-    return found
+    return backupTools.sortNewestFirst(found, Date.now())
   } catch (error) {
     const remedy = isBucket(location)
       ? 'create the bucket, or correct the S3 settings'

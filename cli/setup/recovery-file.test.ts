@@ -13,7 +13,7 @@ import type { Output } from '../output/output.ts'
 import { planBackups } from './backup-location.ts'
 import { MachineFiles } from './machine-files.ts'
 import { attachFiles, fileSettings } from './named-files.ts'
-import { explainIfOutdated } from './outdated-recovery.ts'
+import { explainExcessLoss, explainIfOutdated } from './outdated-recovery.ts'
 import {
   buildRecovery,
   readBackupIdentities,
@@ -161,6 +161,18 @@ test('a location that gets no more backups makes the file outdated', async (t) =
   const explainAfter = (hours: number) => explainIfOutdated(config, newest, hours * 3_600_000)
   assert.equal(await explainAfter(3), undefined)
   assert.match((await explainAfter(4)) ?? '', /a backup is due every 1h/)
+})
+
+test('the drill notices a restore that would lose more than continuous backup promises', (t) => {
+  const { machine, written } = setUp(t)
+  const explain = (continuous: boolean, minutes: number, isPostdated = false) => {
+    const backup = { location: machine.directory, every: '6h', continuous }
+    const config = parseConfig({ ...written, backup }, 'test')
+    return explainExcessLoss(config, { completeMs: 0, isPostdated }, minutes * 60_000) ?? ''
+  }
+  assert.deepEqual([explain(true, 4), explain(false, 60)], ['', ''])
+  assert.match(explain(true, 6), /would lose changes from 1970/)
+  assert.match(explain(false, 0, true), /end in the future/)
 })
 
 test("with the node's role, init does not store the key of the shell", () => {

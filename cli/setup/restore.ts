@@ -14,7 +14,7 @@ import { bringUp } from './bring-up.ts'
 import { MachineFiles, runWithUsageErrors } from './machine-files.ts'
 import { attachFiles, type Settings, storeFiles } from './named-files.ts'
 import type { ClusterRestoreOptions } from './options.ts'
-import { explainIfOutdated } from './outdated-recovery.ts'
+import { explainExcessLoss, explainIfOutdated } from './outdated-recovery.ts'
 import {
   assertCanListen,
   buildFirstLocation,
@@ -125,13 +125,18 @@ export async function rehearseRestore(
   options: ClusterRestoreOptions,
   { file, scratch }: { readonly file: string; readonly scratch: string },
 ): Promise<void> {
-  const { outdated } = await restoreData(out, options, readRecoveryFile(file), {
+  const { outdated, loss } = await restoreData(out, options, readRecoveryFile(file), {
     machine: new MachineFiles(scratch),
     dataDirectory: join(scratch, 'data'),
     place: buildFirstLocation(options, '127.0.0.1'),
   })
   out.line('dry run: nothing was restored')
-  if (outdated === undefined) return
+  if (outdated === undefined) {
+    if (loss === undefined) return
+    const advice =
+      'check "schedctl cluster health" and the clocks; if the cluster is lost, give --stopped-at'
+    throw new UsageError('a restore may lose more than the backups promise', loss, advice)
+  }
   const remedy =
     'run "schedd recovery-file" on a machine of the cluster, and save that file; ' +
     'if the cluster is lost, give --stopped-at'
@@ -165,6 +170,7 @@ async function restoreData(
 ): Promise<{
   readonly settings: Settings
   readonly outdated: string | undefined
+  readonly loss: string | undefined
 }> {
   const asked = parseRestoreOptions(options, options.backupId)
   const identities = listIdentities(recovery, options)
@@ -186,10 +192,9 @@ async function restoreData(
   const name = options.fromCluster ?? oldName
   const newest = found.find((one) => one.clusterName === name && one.scheduleId !== undefined)
   const wantsNewest = (asked.backupId ?? asked.toMs) === undefined
+  const aliveMs = asked.stoppedMs ?? Date.now()
   const outdated =
-    newest && wantsNewest
-      ? await explainIfOutdated(saved, newest, asked.stoppedMs ?? Date.now())
-      : undefined
+    newest && wantsNewest ? await explainIfOutdated(saved, newest, aliveMs) : undefined
   // In a disaster, old backups are better than none, so only a drill fails for this.
   if (outdated !== undefined && options.dryRun !== true) out.note(`warning: ${outdated}`)
   const usedNames = [oldName, ...found.map(({ clusterName }) => clusterName)]
@@ -207,10 +212,12 @@ async function restoreData(
     isPaused: true,
   }
   site.onBegin?.(settings)
-  await restoreBackup(request).catch((error: unknown) => {
+  const { point } = await restoreBackup(request).catch((error: unknown) => {
     throw new UsageError('the backup was not restored', errorMessage(error), 'run this again')
   })
-  return { settings, outdated }
+  const promisesAll = wantsNewest && !asked.ignoresArchive
+  const loss = promisesAll ? explainExcessLoss(saved, point, aliveMs) : undefined
+  return { settings, outdated, loss }
 }
 
 function buildSettings(
@@ -234,7 +241,8 @@ function buildSettings(
  * before an earlier restore, and using its cluster would silently drop everything since then.
  */
 function assertNoSuccessor(name: string, found: readonly FoundBackup[], toMs = Infinity): void {
-  const newest = found.find(({ completedMs }) => completedMs <= toMs)
+  const earlier = found.filter(({ completedMs }) => completedMs <= toMs)
+  const [newest] = backupTools.sortNewestFirst(earlier, Date.now())
   if (newest === undefined || newest.clusterName === name) return
   const { clusterName: other, completedMs } = newest
   throw new UsageError(

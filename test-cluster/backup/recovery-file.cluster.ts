@@ -3,11 +3,14 @@
 // backups, or that work is repeated without a warning.
 
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import { promisify } from 'node:util'
 import { loadConfig } from '#engine'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { startReceiver } from '../receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { findJoinTokens, type Machine, machineFor, untilPlaced } from '../rig/machine.ts'
@@ -176,6 +179,14 @@ test('an outdated file is a problem, and fails the drill', async (t) => {
   await until('problems', /^Everything in namespace default is fine/)
   const current = saveRecoveryFile(t, a)
   await a.run(`restore ${current} --dry-run`)
+  // To a machine whose clock is half an hour ahead, the archive seems to have stopped.
+  const offsetFile = join(a.root, 'offset')
+  fs.writeFileSync(offsetFile, String(30 * 60_000))
+  const env = { ...compileCache, XDG_CONFIG_HOME: a.root, SCHEDD_TEST_CLOCK_FILE: offsetFile }
+  const hook = join(import.meta.dirname, '../rig/clock-file-hook.ts')
+  const main = join(import.meta.dirname, '../../cli/main.ts')
+  const drill = [`--import=${hook}`, main, 'restore', current, '--dry-run']
+  await assert.rejects(promisify(execFile)(process.execPath, drill, { env }), /would lose changes/)
   const rootKey = fs.readFileSync(join(a.etc, 'root.key'), 'utf8').trim()
   replaceIn(current, rootKey, `${rootKey}0`)
   await assert.rejects(a.run(`restore ${current} --dry-run`), /another access.rootKeyFile/)

@@ -68,6 +68,22 @@ export const archiveMutants: readonly Mutant[] = [
     effect: 'only the newest backup keeps its archive',
   },
   {
+    id: 'backups-ordered-by-date',
+    rule: 'BACKUP-22',
+    file: 'engine/cluster/backup/backup-order.ts',
+    find: 'history.toSorted(compareByLog)',
+    replace: 'history.toSorted((a, b) => b.createdMs - a.createdMs)',
+    effect: 'a backup from a wrong clock hides all later ones',
+  },
+  {
+    id: 'fast-clock-believed',
+    rule: 'ARCHIVE-14',
+    file: 'engine/cluster/backup/archive-times.ts',
+    find: 'completeMs > laterMs + stepMsMax',
+    replace: 'false as boolean',
+    effect: 'a restore reports a time that the archive does not cover',
+  },
+  {
     id: 'bundle-not-read-back',
     rule: 'ARCHIVE-12',
     file: 'engine/cluster/backup/archive-bundle.ts',

@@ -387,18 +387,16 @@ function assertConfigMatchesBackup({ node, cluster }: NodeConfig, manifest: Mani
 
 function assertValidTimes(request: RestoreRequest, point: RestorePoint, nowMs: number): void {
   const { expireUntilMs, stoppedMs } = request
-  const { manifest, archive } = point
+  const { manifest, lastWriteMs: aliveMs } = point
+  // The backup's date is later than the restored point only if its clock was fast.
+  const backupMs = Math.min(manifest.createdMs, point.completeMs)
   const now = `now (${formatIsoTime(nowMs)})`
-  if (
-    expireUntilMs !== undefined &&
-    (expireUntilMs < manifest.createdMs || expireUntilMs > nowMs)
-  ) {
+  if (expireUntilMs !== undefined && (expireUntilMs < backupMs || expireUntilMs > nowMs)) {
     throw new RestoreError(
       `tasks can not expire until ${formatIsoTime(expireUntilMs)}: give a time between ` +
-        `the backup (${formatIsoTime(manifest.createdMs)}) and ${now}`,
+        `the backup (${formatIsoTime(backupMs)}) and ${now}`,
     )
   }
-  const aliveMs = Math.max(manifest.completedMs, archive?.endMs ?? 0)
   if (stoppedMs !== undefined && (stoppedMs < aliveMs || stoppedMs > nowMs)) {
     throw new RestoreError(
       `the old cluster can not have stopped at ${formatIsoTime(stoppedMs)}: give a time ` +
