@@ -159,6 +159,7 @@ async function openAt(path: string, request: DataDirectoryRequest): Promise<Data
     // On a full disk nobody can take the lock, and only our own leftovers may make room for it.
     if (!(error instanceof DiskFailure && error.code === 'DISK_FULL')) throw error
     await makeRoom(path, request)
+    assertFreeSpace(path)
     return await lockDirectory(path)
   })
   const [pidFile, pidText] = [join(path, names.pid), describeOwnProcess()]
