@@ -141,7 +141,17 @@ test('a restore to a time lists the later tasks, and which had run', async (t) =
   await assert.rejects(b.setUp(init), /has backups of a cluster named prod/)
   const restore = `restore ${file} ${here} --stopped-at ${new Date().toISOString()} --to`
   await assert.rejects(b.setUp(`${restore} 2001-01-01T00:00:00Z`), /no complete backup from before/)
-  assert.match(await b.setUp(`${restore} ${to}`), /default\/paid \(started, at most once\)/)
+  // This folder is in the way of the configuration, so the command ends with the data restored.
+  const obstacle = join(b.etc, '.schedd.yaml.new')
+  fs.mkdirSync(obstacle)
+  await assert.rejects(b.setUp(`${restore} ${to}`), {
+    message: /schedd\.yaml can not be written/,
+    stdout: /default\/paid \(started, at most once\)/,
+  })
+  fs.rmdirSync(obstacle)
+  await assert.rejects(b.setUp(`${restore} ${new Date().toISOString()}`), /data is not empty/)
+  assert.match(await b.setUp(`${restore} ${to}`), /interrupted run of this command has restored/)
+  await assert.rejects(b.setUp(`${restore} ${to}`), /is node 1 of the cluster prod2 already/)
   const lines = fs.readFileSync(join(b.etc, 'lost-tasks.jsonl'), 'utf8').trim().split('\n')
   assert.deepEqual(
     lines.map((line) => JSON.parse(line)).map(({ taskId, fate }) => [taskId, fate]),
