@@ -222,10 +222,9 @@ async function atPath(t: TestContext, all: Setting, port: number): Promise<void>
     const url = new URL(request.url())
     if (url.origin === origin && !/^\/schedd(\/|$)/.test(url.pathname)) strays.push(url.pathname)
   })
-  // If the proxy decoded this id, the node would take its end for a method.
-  const taskId = 'order:cancel'
+  const taskId = 'behind-proxy'
   await client.createTask({ taskId, webhook: receiver.url, payload: 'proxied', delayMs: 3_600_000 })
-  await signIn(page, rootKey, `${origin}/schedd#/default/tasks/${encodeURIComponent(taskId)}`)
+  await signIn(page, rootKey, `${origin}/schedd#/default/tasks/${taskId}`)
   await page.getByText('proxied').first().waitFor()
   await page.getByRole('button', { name: 'Run now' }).click()
   await page.getByText('completed').first().waitFor()
@@ -253,6 +252,15 @@ async function atPath(t: TestContext, all: Setting, port: number): Promise<void>
   await heading(page, 'Queues')
   assert.equal(page.url(), `${origin}/schedd/#/default/queues`)
   assert.deepEqual(strays, [])
+
+  // If the proxy decoded this name, the node would take its slashes for parts of the path.
+  const subject = encodeURIComponent('spiffe://example.com/mail')
+  const answer = await fetch(`${origin}/schedd/v1/subjects/${subject}:setGrants`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${rootKey}`, 'content-type': 'application/json' },
+    body: JSON.stringify({ grants }),
+  })
+  assert.equal(answer.status, 200, await answer.text())
 }
 
 async function withProvider(t: TestContext, all: Setting): Promise<void> {
