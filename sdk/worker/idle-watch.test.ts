@@ -52,7 +52,7 @@ async function assertWorks(stream: ScriptedStream, id: string): Promise<void> {
   assert.ok(stream.reports(id)[0]?.completed)
 }
 
-test('CLIENT-60: work() returns only once all its pools are idle', async (t) => {
+test('CLIENT-70: work() returns only once all its pools are idle', async (t) => {
   const { promise, resolve } = Promise.withResolvers<void>()
   let hasBegun = false
   const { mail, awaitEnd } = await startWork(t, () => {
@@ -68,7 +68,7 @@ test('CLIENT-60: work() returns only once all its pools are idle', async (t) => 
   await awaitEnd()
 })
 
-test('CLIENT-60: a node that misses shards, or is silent, shows no idleness', async (t) => {
+test('CLIENT-70: a node that misses shards, or is silent, shows no idleness', async (t) => {
   const { mail, awaitEnd } = await startWork(t)
   mail.mayMissTasks = true
   t.mock.timers.tick(idleMs)
@@ -86,7 +86,7 @@ test('CLIENT-60: a node that misses shards, or is silent, shows no idleness', as
   await awaitEnd()
 })
 
-test('CLIENT-60: a plain worker does not stop before a node has accepted it', async (t) => {
+test('CLIENT-70: a plain worker does not stop before a node has accepted it', async (t) => {
   const gateway = await new FakeNode({ leaseTtlMs: 600_000 }).start()
   t.after(() => gateway.stop())
   const options = { endpoints: [gateway.address], handlers: { mail() {} } }

@@ -1,5 +1,5 @@
 // Decides when a worker with an idle timeout stops. An application's pools share one watch.
-//   CLIENT-60. A worker stops for idleness only if, for its whole idle timeout, none of its pools
+//   CLIENT-70. A worker stops for idleness only if, for its whole idle timeout, none of its pools
 //       has held an attempt or seen an outage, and a node has then answered each of them. Without
 //       that answer, a frozen node would look like an empty queue.
 

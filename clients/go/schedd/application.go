@@ -157,9 +157,9 @@ func (a *Application) Work(ctx context.Context) error {
 	return a.Run(ctx)
 }
 
-// Run declares the jobs, queues and schedules, and runs jobs until ctx ends. It then stops like
-// [Worker.Run] and returns nil. It waits if the cluster is unreachable, and fails if the cluster
-// refuses the declaration.
+// Run declares the jobs, queues and schedules, and runs jobs until ctx ends or Worker.IdleTimeout
+// is over. It then stops like [Worker.Run] and returns nil. It waits if the cluster is unreachable,
+// and fails if the cluster refuses the declaration.
 func (a *Application) Run(ctx context.Context) error {
 	defer surviveBrokenOutput()()
 	declarer, err := a.newDeclarer()

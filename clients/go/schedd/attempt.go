@@ -188,6 +188,12 @@ func (a *attempt) giveUp(handling context.Context, failed object) {
 // watchOverdue reports a handler that ignores the end of its context, and counts it until it
 // returns.
 func (a *attempt) watchOverdue(cause error, ended <-chan struct{}) {
+	advice := ""
+	if cause == ErrAttemptTimedOut {
+		advice = ". " + a.describeTimeout()
+		// Without this warning, nobody would hear of a handler that ignores its context and succeeds.
+		a.worker.config.logger().Warn(fmt.Sprintf("schedd worker: task %s has outlasted its timeout%s", a.taskID, advice))
+	}
 	select {
 	case <-ended:
 		return
@@ -197,11 +203,21 @@ func (a *attempt) watchOverdue(cause error, ended <-chan struct{}) {
 	w.overdueCount.Add(1)
 	defer w.overdueCount.Add(-1)
 	const format = "the handler of task %s still runs %v after it was told to stop (%w), and takes up " +
-		"one of %d slots until it ends: pass its context on to whatever it waits for"
+		"one of %d slots until it ends: pass its context on to whatever it waits for%s"
 	if w.reporting.Err() == nil {
-		w.config.OnError(fmt.Errorf(format, a.taskID, overdueAfter, cause, w.config.Concurrency))
+		w.config.OnError(fmt.Errorf(format, a.taskID, overdueAfter, cause, w.config.Concurrency, advice))
 	}
 	<-ended
+}
+
+// describeTimeout names the job, its timeout and the option that raises it.
+func (a *attempt) describeTimeout() string {
+	what := "The task"
+	if target := a.job.Task.Target.Worker; target != nil && target.Handler != "" {
+		what = "The job " + target.Handler
+	}
+	const format = "%s may take %v: if it needs longer, raise the job's Timeout, or a plain task's AttemptTimeout"
+	return fmt.Sprintf(format, what, a.job.Task.AttemptTimeout)
 }
 
 // release gives the task back unstarted, which does not count as an attempt.

@@ -64,8 +64,10 @@ func (a *Application) buildWorkers(client *Client, labels map[string]string) (wo
 		}
 		workers = append(workers, worker)
 	}
+	idle := &idleWatch{pools: workers}
 	for _, worker := range workers {
 		worker.outage, worker.suspects = workers[0].outage, workers[0].suspects
+		worker.idle = idle
 		if len(workers) > 1 {
 			worker.config.Labels["schedd/pools"] = strconv.Itoa(len(workers))
 		}

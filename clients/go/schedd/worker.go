@@ -59,6 +59,9 @@ type WorkerConfig struct {
 	// StopTimeout is how long handlers may continue after Run's context has ended. The default is
 	// 30 s.
 	StopTimeout time.Duration
+	// IdleTimeout makes Run return nil once no pool has had a task for this long, from 1 s to 24 h. An
+	// outage begins that time again. By default the worker keeps waiting.
+	IdleTimeout time.Duration
 	// ID names the worker in the history of its tasks. Default: host, process id and a random part.
 	ID string
 	// Labels are shown in the list of workers.
@@ -96,7 +99,9 @@ type Worker struct {
 	hasConnected, isConnected atomic.Bool
 	// lastFailure is the error of the last poll that failed, or of the application's first declaration.
 	lastFailure atomic.Pointer[Error]
-	// outage and suspects are shared by all pools of an application.
+	emptyPolls  emptyPolls
+	// idle, outage and suspects are shared by all pools of an application.
+	idle     *idleWatch
 	outage   *outage
 	suspects *suspects
 	// hasOtherHandlers means that the application has handlers that this worker lacks.
@@ -150,6 +155,8 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 		return nil, invalid("Concurrency", fmt.Sprintf("must be 1 to %d", concurrencyMax))
 	case config.LeaseTTL < leaseTTLMin || config.LeaseTTL > leaseTTLMax:
 		return nil, invalid("LeaseTTL", "must be 5 seconds to 12 hours")
+	case config.IdleTimeout != 0 && (config.IdleTimeout < idleTimeoutMin || config.IdleTimeout > idleTimeoutMax):
+		return nil, invalid("IdleTimeout", "must be 1 second to 24 hours")
 	}
 	handlers := map[string]Handler{}
 	for name, handler := range config.Handlers {
@@ -178,6 +185,7 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	slots := make(chan struct{}, config.Concurrency)
 	return &Worker{
 		client: c, config: config, slots: slots,
+		idle:    &idleWatch{},
 		lender:  &slotLender{tokens: slots, keepers: map[string]bool{}},
 		stalled: make(chan struct{}, config.Concurrency),
 		outage:  &outage{}, suspects: &suspects{}, runsBatches: len(config.Batches) > 0,
@@ -185,9 +193,9 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	}, nil
 }
 
-// Run takes tasks until ctx ends or Shutdown is called. It then lets running handlers finish,
-// reports their outcomes and returns nil. Handlers inherit the values of ctx, but not its
-// cancellation.
+// Run takes tasks until ctx ends, Shutdown is called or the IdleTimeout is over. It then lets running
+// handlers finish, reports their outcomes and returns nil. Handlers inherit the values of ctx, but
+// not its cancellation.
 //
 // Run keeps trying during an outage. It fails only if the cluster refuses its first request, as it
 // does for an invalid key. A worker can be run only once.
@@ -339,8 +347,13 @@ func (w *Worker) lease(ctx context.Context, p poll) (_ []assignment, sentAt time
 	reportsOverdue := r.fields["overdueCount"] != nil || p.count == noTasks
 	tries := w.client.newTries()
 	for {
-		var answer struct{ Assignments []assignment }
+		var answer struct {
+			Assignments  []assignment
+			MayMissTasks bool
+		}
 		err := tries.next(ctx, r, &answer)
+		isWhole := err == nil && !answer.MayMissTasks && time.Since(tries.sentAt) < p.wait+lateAnswer
+		w.notePoll(isWhole && len(answer.Assignments) == 0)
 		if err != nil {
 			w.lastFailure.Store(err)
 		}

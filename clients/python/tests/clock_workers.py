@@ -411,6 +411,22 @@ class WorkersTest(unittest.TestCase):
         with self.assertRaisesRegex(SchedulerError, "health_port: cannot listen"):
             self.app.worker(health_port=port, health_host="127.0.0.1").start()
 
+    def test_a_worker_ends_when_all_its_pools_are_idle_and_warns_of_a_timeout(self) -> None:
+        later = self.app.job(name="later")(lambda: "done")
+        handles: list[Handle[str]] = []
+
+        @self.app.job(timeout="1s")
+        def slow() -> None:
+            # The other pool is idle meanwhile, for longer than the idle timeout and two polls.
+            threading.Event().wait(4.5)
+            handles.append(later.enqueue())
+
+        first = slow.enqueue()
+        with self.assertLogs("schedd.worker", "WARNING") as logs:
+            self.app.worker(idle_timeout="1s", job_concurrency={"slow": 1}).run()
+        self.assertEqual([first.state(), handles[0].state()], ["COMPLETED"] * 2)
+        self.assertRegex(logs.output[0], "The job slow may take 1 s: .* raise the job's timeout")
+
     def test_a_worker_without_a_cluster_is_alive_but_not_ready(self) -> None:
         port = find_free_port()
         app = App("alone", endpoints=f"127.0.0.1:{find_free_port()}", timeout="200ms")

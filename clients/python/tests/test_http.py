@@ -169,6 +169,14 @@ class ForeignServerTest(unittest.TestCase):
             client._calls.call(poll)
         self.assertGreater(time.monotonic() - began, 0.9 * poll.wait)
 
+    def test_a_node_that_misses_shards_shows_no_idleness(self) -> None:
+        requests: list[bytes] = []
+        # The worker pauses between polls that return at once, so these outlast its idle timeout.
+        answers = [*[ok({"mayMissTasks": True})] * 15, *[ok({})] * 100]
+        with server_that_says(answers, requests) as client:
+            Worker(client, {"a": print}, idle_timeout="1s").run()
+        self.assertGreater(len(requests), 16)
+
     def test_on_error_can_stop_its_worker(self) -> None:
         with server_that_says([b""]) as client:
             worker: Worker = Worker(client, {"a": print}, on_error=lambda _: worker.stop())

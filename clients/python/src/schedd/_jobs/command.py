@@ -40,6 +40,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--health-port", type=int, metavar="PORT", help="answer /healthz and /readyz on this port")
     add("--health-host", metavar="ADDRESS", help="where that port listens (default: everywhere)")
     add("--stop-timeout", metavar="DURATION", help="how long a stop waits for jobs (default: 30s)")
+    add("--idle-timeout", metavar="DURATION", help="exit with 0 after this long without a job")
     add("--lease-ttl", metavar="DURATION", help="how long a lease lasts (default: 15s)")
     add("--no-declare", action="store_true", help="leave jobs, queues and schedules unchanged")
     add("--reload", action="store_true", help="for development: restart when a .py file changes")
@@ -101,6 +102,8 @@ def _read_worker_options(given: Mapping[str, Any]) -> WorkerOptions:
         options["queues"] = [name.strip() for name in given["queues"].split(",")]
     if given["stop_timeout"] is not None:
         options["stop_timeout"] = parse_duration(given["stop_timeout"], "--stop-timeout")
+    if given["idle_timeout"] is not None:
+        options["idle_timeout"] = parse_duration(given["idle_timeout"], "--idle-timeout")
     if given["lease_ttl"] is not None:
         options["lease_ttl"] = parse_duration(given["lease_ttl"], "--lease-ttl")
     return options

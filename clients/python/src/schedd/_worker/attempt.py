@@ -13,6 +13,7 @@ from datetime import timedelta
 from typing import Any, Optional
 
 from schedd._async.calls import AsyncCalls, new_request_id
+from schedd._callbacks import get_logger
 from schedd._clock import monotonic
 from schedd._errors import SchedulerError
 from schedd._outcomes import (
@@ -25,6 +26,7 @@ from schedd._outcomes import (
 from schedd._retries import Call, escape_id
 from schedd._wire import Json
 from schedd._worker.fallback import FALLBACKS_MAX, choose_fallback
+from schedd._worker.handlers import handler_name_of
 from schedd._worker.suspects import (
     Suspects,
     build_suspect_snooze,
@@ -49,6 +51,8 @@ TIMEOUT_GRACE_SECONDS = 0.25
 OVERDUE_SECONDS = 5
 
 RELEASED = Outcome("release", {})
+
+logger = get_logger("schedd.worker")
 
 _ENDED = ("STALE_LEASE", "SESSION_NOT_FOUND", "TASK_NOT_FOUND")
 _STOP_REASONS: dict[str, AbortCause] = {
@@ -181,6 +185,10 @@ class WorkerAttempt:
             self._handling.cancel()
             loop = asyncio.get_running_loop()
             self._overdue_alarm = loop.call_later(OVERDUE_SECONDS, self._on_overdue, cause)
+            if cause == "TIMED_OUT":
+                # Otherwise nobody would hear of a handler that ignores its abort and succeeds.
+                text = "task %s has outlasted its timeout. %s"
+                logger.warning(text, self._task.task_id, self._describe_timeout())
             if cause == "LEASE_LOST":
                 message = (
                     f"the lease of task {self._task.task_id} was lost, or could not be renewed in "
@@ -202,7 +210,17 @@ class WorkerAttempt:
             f"told to stop ({AttemptAborted(cause)}), and takes up a slot until it ends: call "
             "task.raise_if_aborted() between its steps"
         )
+        if cause == "TIMED_OUT":
+            message += f". {self._describe_timeout()}"
         self._context.on_error(SchedulerError("HANDLER_OVERDUE", message))
+
+    def _describe_timeout(self) -> str:
+        name = handler_name_of(self._task)
+        seconds = (self._task.record.attempt_timeout or timedelta()).total_seconds()
+        return (
+            f"{f'The job {name}' if name else 'The task'} may take {seconds:g} s: if it needs "
+            "longer, raise the job's timeout option, or a plain task's attempt_timeout"
+        )
 
     def _set_alarm(self) -> None:
         if self._alarm is not None:

@@ -54,7 +54,7 @@ class Worker:
         self._ended: concurrent.futures.Future[None] = concurrent.futures.Future()
 
     def run(self) -> None:
-        """Works until `stop`, SIGTERM or SIGINT, and returns when it has stopped."""
+        """Works until `stop`, SIGTERM, SIGINT or `idle_timeout`, and returns once stopped."""
         self._launch()
         with on_stop_signals(lambda: self._ask_to_stop(None)):
             self._ended.result()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import math
 import os
 import re
 import socket
@@ -27,6 +28,7 @@ from schedd._worker.attempt import AttemptContext, WorkerAttempt
 from schedd._worker.batches import Batch
 from schedd._worker.handlers import Handler, Prepare, build_handlers, run_attempt
 from schedd._worker.health import STOPPING_REASON, Health, HealthServer, explain_no_contact
+from schedd._worker.idle import IdleWatch
 from schedd._worker.log_capture import LogCapture
 from schedd._worker.options import PoolPlan, WorkerOptions, plan_pools
 from schedd._worker.pool import POLL_SECONDS, Pool
@@ -51,6 +53,7 @@ STALL_TEXT = (
 STOP_TEXT = (
     "worker %s is stopping: its running jobs (%d) are handed back unless they end within %g s"
 )
+IDLE_TEXT = "worker %s is stopping, because it has had no job for %g s"
 
 logger = get_logger("schedd.worker")
 
@@ -112,6 +115,8 @@ class AsyncWorker:
         run = functools.partial(run_attempt, self._handlers)
         self._context = AttemptContext(calls, run, lease_seconds, self._report_error)
         self._on_error = options.get("on_error")
+        self._idle_seconds = _parse_idle_timeout(options.get("idle_timeout"))
+        self._idle = IdleWatch(self._idle_seconds, self._stop_for_idleness)
         process_count = jobs.processes.count if jobs.processes else None
         self._pools = [
             self._build_pool(plan, poll_fields, handlers, jobs.processes)
@@ -142,13 +147,17 @@ class AsyncWorker:
         own = {name: handlers[name] for name in plan.handlers}
         runs_batches = any(isinstance(one, Batch) for one in own.values())
         if settings is None:
-            return Pool(plan, self._context, poll_fields, None, runs_batches=runs_batches)
+            return Pool(
+                plan, self._context, poll_fields, None, runs_batches=runs_batches, idle=self._idle
+            )
         processes = ProcessPool(settings, plan.concurrency, own)
         context = replace(self._context, run=processes.run_attempt, kills_handlers=True)
-        return Pool(plan, context, poll_fields, processes, runs_batches=runs_batches)
+        return Pool(
+            plan, context, poll_fields, processes, runs_batches=runs_batches, idle=self._idle
+        )
 
     async def run(self) -> None:
-        """Works until `stop`, SIGTERM or SIGINT, and returns when it has stopped."""
+        """Works until `stop`, SIGTERM, SIGINT or `idle_timeout`, and returns once stopped."""
         loop = asyncio.get_running_loop()
         with on_stop_signals(lambda: loop.call_soon_threadsafe(self._begin_stop, None)):
             async with self:
@@ -227,6 +236,11 @@ class AsyncWorker:
             STALL_CHECK_SECONDS, self._watch_for_stalls, monotonic() + STALL_CHECK_SECONDS
         )
 
+    def _stop_for_idleness(self) -> None:
+        if self._stopping is None:
+            logger.info(IDLE_TEXT, self.worker_id, self._idle_seconds)
+            self._begin_stop(None)
+
     def _begin_stop(self, seconds: Optional[float]) -> asyncio.Task[None]:
         if self._stopping is None:
             seconds = self._stop_seconds if seconds is None else seconds
@@ -284,6 +298,13 @@ class AsyncWorker:
 def _stop_seconds(timeout: Duration) -> float:
     span = parse_duration(timeout, "stop_timeout")
     return check_duration("stop_timeout", span, timedelta(), TIMEOUT_MAX)
+
+
+def _parse_idle_timeout(timeout: Optional[Duration]) -> float:
+    if timeout is None:
+        return math.inf
+    span = parse_duration(timeout, "idle_timeout")
+    return check_duration("idle_timeout", span, timedelta(seconds=1), timedelta(days=1))
 
 
 def _new_worker_id() -> str:

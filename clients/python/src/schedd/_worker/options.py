@@ -37,6 +37,8 @@ class WorkerOptions(TypedDict, total=False):
     """How long the worker may be silent before it loses its tasks. The default is 15 seconds."""
     stop_timeout: Duration
     """How long `stop` waits before it aborts handlers, by default 30 s. That costs no attempt."""
+    idle_timeout: Duration
+    """Stops the worker once it has had no task for this long. An outage begins that time again."""
     health_port: int
     """The port on which the worker answers `/healthz` and `/readyz`. By default there is none."""
     health_host: str

@@ -21,6 +21,7 @@ from schedd._wire import Json, decode
 from schedd._worker.attempt import RELEASED, AttemptContext, WorkerAttempt, compute_retry_pause
 from schedd._worker.handlers import handler_name_of
 from schedd._worker.health import STUCK_REASON
+from schedd._worker.idle import IdleWatch
 from schedd._worker.options import PoolPlan
 from schedd._worker.process_pool import ProcessPool
 from schedd._worker.slots import SlotLender
@@ -43,6 +44,8 @@ OLDER_NODE_SECONDS = 60.0
 # A result that no node has accepted for this long gives up its slot. Its shard may be down, and the
 # tasks of the other shards must not wait for that.
 STALLED_SECONDS = 5.0
+# An answer that comes this long after the end of its poll's wait has been held up by an outage.
+LATE_SECONDS = 1.0
 
 logger = get_logger("schedd.worker")
 
@@ -67,6 +70,7 @@ class Pool:
         processes: Optional[ProcessPool],
         *,
         runs_batches: bool,
+        idle: IdleWatch,
     ) -> None:
         self.plan = plan
         self.processes = processes
@@ -80,6 +84,8 @@ class Pool:
         self._context = context if processes else replace(context, run=self._run_in_slot)
         self._poll_fields = poll_fields
         self._runs_batches = runs_batches
+        self._idle = idle
+        idle.restart(self)
         settings = context.calls.settings
         self._single_try = replace(settings, backoff=replace(settings.backoff, max_tries=1))
         # The number of free slots that the open poll may fill.
@@ -152,6 +158,7 @@ class Pool:
                     continue
                 poll.may_hold_tasks |= error.try_again == "sameRequestId"
                 self.is_connected, self.last_failure = False, error
+                self._idle.restart(self)
                 self._context.on_error(error)
                 pause = compute_retry_pause(error)
             if not accepted.done() and all(one.is_connected is not None for one in pools):
@@ -209,6 +216,11 @@ class Pool:
         self._retries = Retries(calls.settings, poll.call.wait)
         answer = await calls.call(poll.call, self._retries)
         self._start_attempts(answer, poll)
+        is_late = monotonic() - poll.asked > poll.call.wait + LATE_SECONDS
+        if self.attempts or is_late or answer.get("mayMissTasks"):
+            self._idle.restart(self)
+        else:
+            self._idle.note_empty_poll(self)
         # Back off if a poll returns early and empty, as it does on a node that is stopping. The
         # first pauses are short, because a test cluster also ends polls whenever its clock moves,
         # and then waits for the next poll.
