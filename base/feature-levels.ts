@@ -148,6 +148,8 @@ export const rulesSince = {
   failedCallsAreCaught: 15,
   /** A redrive does not repeat a step whose result could not be stored (STEP-13). */
   unstorableStepsStayDone: 15,
+  /** The wait for a handler that outlasts its timeout grows if that keeps happening (LEASE-11). */
+  overrunsGrow: 16,
   /** A dead letter accepts the signal of the wait whose timeout has ended it (SIGNAL-4). */
   lateSignalsRepair: 16,
 } as const

@@ -69,9 +69,7 @@ describe('workers of a test cluster', () => {
   it('are told of a timeout, and keep their lease until then', async (t) => {
     const { schedd, client, clock } = await startShardedCluster(t, { attemptWait: '100ms' })
     const [begun, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<unknown>()]
-    const warnings: string[] = []
     await schedd.startWorker({
-      onError: ({ code, message }) => warnings.push(`${code}: ${message}`),
       handlers: {
         run: async (_, { signal }) => {
           begun.resolve()
@@ -85,10 +83,46 @@ describe('workers of a test cluster', () => {
     await begun.promise
     await clock.advance('1h')
     assert.match(String(await aborted.promise), /took longer than the task allows/)
-    assert.match(warnings.join(), /^HANDLER_TIMED_OUT: task a .* job run may take 120 s.* raise /)
     const [attempt] = await client.listAttempts('a')
     assert.equal(attempt?.outcome, 'TIMED_OUT')
     assert.ok(Number(attempt.endTime) - startMs > 60_000)
+  })
+
+  it('do not multiply a slow job, which is listed as a problem', async (t) => {
+    const { schedd, client, clock } = await startShardedCluster(t, { attemptWait: '20ms' })
+    const [begun, mayEnd] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    let copyCount = 0
+    const run = (): Promise<void> => {
+      copyCount += 1
+      begun.resolve()
+      return copyCount === 1 ? new Promise(() => {}) : mayEnd.promise
+    }
+    const mailing = job('mailing', { run })
+    const logged: string[] = []
+    const quiet = {
+      log: (_: string, line: string) => void logged.push(line),
+      onError() {},
+      stopTimeout: 0,
+    }
+    await schedd.work(application({ name: 'shop', jobs: [mailing] }), quiet)
+    const handle = await mailing.enqueue()
+    await begun.promise
+    const describeProblem = async (): Promise<string> => {
+      for await (const { kind, severity, title, detail } of client.problems.all())
+        if (kind === 'OVERRUN') return `${severity}: ${title}. ${detail}`
+      return ''
+    }
+    await clock.advance('1m')
+    assert.match(await describeProblem(), /^WARNING: job mailing \(30 seconds\) .* 5 minutes after/)
+    await clock.advance('25m')
+    assert.match(await describeProblem(), /^ERROR: .* waits up to 30 minutes/)
+    assert.equal(copyCount, 2)
+    assert.match(logged.join(), /outlasted its timeout. The job mailing may take 30 s.* raise /)
+    const attempts = JSON.stringify(await client.listAttempts(handle.id))
+    assert.match(attempts, /job mailing may take 30 s; raise its timeout/)
+    mayEnd.resolve()
+    await handle.result()
+    assert.match(await describeProblem(), /^WARNING: .* has succeeded all the same/)
   })
 
   it('fail a generator function for good, but not one that returns a generator', async (t) => {

@@ -306,6 +306,8 @@ export interface TouchedLease {
   readonly output?: AttemptOutput | undefined
   /** The leader sets this at the attempt's timeout, to begin the lease's overrun (LEASE-10). */
   readonly hasTimedOut?: boolean | undefined
+  /** The leader sets this to add the period with this number to the overrun (LEASE-11). */
+  readonly overrunPeriod?: number | undefined
   /** True if the worker has begun to shut down (ATTEMPT-4). */
   readonly isStopping?: boolean | undefined
   /** True if the worker runs other tasks too (ATTEMPT-8). */

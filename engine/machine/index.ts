@@ -46,6 +46,12 @@ export {
 export { type LeaseListener, noSession, timeoutAtMs } from './attempts/leases.ts'
 export { formatIdempotencyKey, isContentInDoubt, mayKeyBeUsed } from './tasks/revisions.ts'
 export { hasSameContent } from './tasks/spec-content.ts'
+export {
+  abandonedErrorType,
+  computeOverrunMsMax,
+  countOverrunPeriods,
+  findNextOverrunPeriod,
+} from './attempts/overruns.ts'
 export { latestLevel } from './level.ts'
 export { limits } from './limits.ts'
 export { TallyRecount } from './groups/recount.ts'

@@ -53,6 +53,8 @@ export const limits = {
   retryDispatchMs: 2_000,
   /** How long a task waits for a handler that is still running after its timeout (LEASE-10). */
   overrunMsMax: 5 * 60 * 1_000,
+  /** The same wait after one, two and more attempts in a row have outlasted it (LEASE-11). */
+  grownOverrunsMs: [30 * 60 * 1_000, 3 * 60 * 60 * 1_000, 24 * 60 * 60 * 1_000],
   /**
    * The longest backoff, whatever the retry policy says. It keeps the arithmetic in safe integers.
    */

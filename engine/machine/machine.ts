@@ -85,6 +85,8 @@ export interface LeasedTask {
   readonly token: number
   readonly attempt: number
   readonly deadlineMs: number
+  /** Whether the attempt has timed out, and the task waits for its handler (LEASE-10). */
+  readonly isOverrunning: boolean
 }
 
 /** A lease that was taken from its executor because its task was cancelled. */

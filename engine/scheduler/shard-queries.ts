@@ -226,9 +226,10 @@ export class ShardQueries {
     const known = { rates: replica.rates, reasons, written: () => replica.waitUntilFlushed() }
     const answer = await this.#conditionReader.answer({ ...this.#source, ...known }, query)
     if (query.readsDetails !== true) return answer
-    const unreadable =
-      this.#options.work?.unreadable.countWaiting(this.#options.clock.wallMs()) ?? []
-    return { ...answer, unreadable }
+    const { work, clock } = this.#options
+    const unreadable = work?.unreadable.countWaiting(clock.wallMs()) ?? []
+    const overruns = work?.overruns.list(replica.machine, clock.wallMs()) ?? []
+    return { ...answer, unreadable, overruns }
   }
 
   async retained(request: RetainedRequest): Promise<RetainedTasks> {

@@ -103,7 +103,7 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | what | limit | default |
 |---|---|---|
 | timeout | {attemptTimeoutMsMin} to {attemptTimeoutWorkerMsMax} | {attemptTimeoutMsDefault} |
-| wait for a handler that outlasts its timeout | {machine/limits#overrunMsMax} | |
+| first wait for a handler that outlasts its timeout | {machine/limits#overrunMsMax} | |
 | queues of a worker | {workerQueueCountMax} | |
 | handlers of a worker | {workerHandlerCountMax} | |
 | jobs of an application | {applicationJobCountMax} | |

@@ -4603,6 +4603,11 @@ export type ProblemKind =
   | 'UNREADABLE'
   /** The dates of a calendar in use end within six weeks, or have ended. It has no count. */
   | 'CALENDAR_ENDING'
+  /**
+   * Handlers of a queue keep running after their timeout, or one has succeeded after it in the last
+   * 24 hours. It counts the handlers that are still running, and at least 1.
+   */
+  | 'OVERRUN'
 
 /** Where a rate comes from. */
 export type ForecastBasis =

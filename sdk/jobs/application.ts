@@ -347,6 +347,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     for (const worker of workers) {
       worker['outage'] = outage
       worker['suspects'] = suspects
+      worker['warn'] = (message) => log('WARNING', message)
       worker['hasUniqueId'] = options.workerId === undefined
     }
     return workers

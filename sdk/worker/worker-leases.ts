@@ -15,6 +15,8 @@ interface LeaseHolder {
   /** Lets another task have the slot of a finished attempt. */
   readonly makeRoom: (attempt: WorkerAttempt) => void
   readonly reportProblem: (code: string, message: string) => void
+  /** Writes to the log. Unlike a problem, this never reaches `onError`. */
+  readonly warn: (message: string) => void
 }
 
 export class WorkerLeases {
@@ -100,7 +102,7 @@ export class WorkerLeases {
     // Without this warning, nobody would hear of a handler that ignores its signal and succeeds.
     if (cause === 'TIMED_OUT' && !attempt.isAborted) {
       const message = `task ${taskId} has outlasted its timeout. ${attempt.describeTimeout()}`
-      this.#worker.reportProblem('HANDLER_TIMED_OUT', message)
+      this.#worker.warn(message)
     }
     // These causes only ask the handler to finish, and the lease stays valid.
     const isHeld = cause === 'REPLACED' || (cause === 'TIMED_OUT' && attempt.mayOverrun)

@@ -144,8 +144,8 @@ export interface WorkerSettings<Payloads extends object> {
   /**
    * Called for errors outside handlers, such as a lost connection or a result that came too late.
    * The worker keeps running. An outage is reported once, and again only if its cause changes. By
-   * default a plain worker logs only what affects a task, such as a lost lease, a timeout, a
-   * blocked event loop or a handler that ignores its signal. An application logs all errors.
+   * default a plain worker logs only what affects a task, such as a lost lease, a blocked event
+   * loop or a handler that ignores its signal. An application logs all errors.
    */
   readonly onError?: (error: SchedulerError) => void
   /**

@@ -101,6 +101,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     stream: () => this.stream,
     makeRoom: (attempt) => this.makeRoom(attempt),
     reportProblem: (code, message) => this.reportProblem(code, message),
+    warn: (message) => this.warn(message),
   })
   private readonly reporter = new WorkerReporter({
     stream: () => this.stream,
@@ -112,6 +113,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** An application replaces these two with ones that all its pools share. */
   private outage = new Outage()
   private suspects = new Suspects()
+  /** An application replaces this with its own log. */
+  private warn = (message: string): void => logWarning(`schedd worker: ${message}`)
   /** This is aborted when the worker begins to stop. All handlers share its signal. */
   private readonly shutdown = new AbortController()
   /** The attempts that `stop` has handed back for a retry, and whose handlers are still running. */
@@ -353,7 +356,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
    */
   private reportProblem(code: string, message: string, cause?: Error): void {
     const { onError } = this
-    if (onError === undefined) logWarning(`schedd worker: ${message}`)
+    if (onError === undefined) this.warn(message)
     else onError(new SchedulerError(code, message, { tryAgain: 'no', cause }))
   }
 

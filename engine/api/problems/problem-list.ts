@@ -6,6 +6,7 @@
 import { compareText } from '#base/order'
 import { type Acknowledgement, decodeAcknowledgement, covers } from './acknowledgements.ts'
 import { findUnreadableTasks, findWaitingDeploys } from './deploy-problems.ts'
+import { findOverruns } from './overrun-problems.ts'
 import {
   findPredictedDelays,
   findPausedCluster,
@@ -43,6 +44,7 @@ const queueFinders = [
   findFailingAttempts,
   findMissingWorkers,
   findUnreadableTasks,
+  findOverruns,
   findLateTasks,
   findMissedRuns,
   findFailingSchedules,

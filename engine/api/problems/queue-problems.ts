@@ -21,6 +21,10 @@ import { describeDuration } from '../service/time-words.ts'
 /** A missing worker is reported only after this time, which allows for a restart or a new poll. */
 const workerGraceMs = 5_000
 
+const stuckRemedy =
+  'Restart the worker if the handler hangs. If it only needs longer than its timeout, let it ' +
+  'finish and raise that timeout, because a restart begins the work again.'
+
 export const queueSubject = (
   { namespace, id }: Pick<QueueTotals, 'namespace' | 'id'>,
   name: string,
@@ -196,7 +200,7 @@ export function findLateTasks(queue: QueueTotals, scene: ProblemInputs): Problem
           `By the forecast, tasks will start up to ${formatRoughDuration(ahead.delayMs)} late.`,
       ),
       remedy: stuck
-        ? `Restart worker ${stuck.workerId}: a cancelled handler keeps its slot until it stops.`
+        ? `Worker ${stuck.workerId} has a handler that ignores its abort. ${stuckRemedy}`
         : chooseRemedyForHolds(queue),
       command: `queue stats ${id}`,
       brief: `a task has been due for ${describeDuration(lateMs - (lateMs % 1_000))}`,
@@ -271,7 +275,7 @@ export function findStuckWorkers(namespace: string, { survey }: ProblemInputs): 
           : 'They are still running although their attempts are over.',
         isFullyStuck(worker) && `No slot is left for ${formatNames(queues)}.`,
       ),
-      remedy: 'Restart the worker, and let its handlers stop when they are aborted.',
+      remedy: `${stuckRemedy} Let handlers stop when they are aborted.`,
       command: 'worker list',
     })
     return [

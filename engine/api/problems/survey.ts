@@ -1,6 +1,7 @@
 // A survey is the raw data behind the problem list: the statistics of all shards, summed by queue
 // and by receiver, and the connected workers. Other files decide what counts as a problem.
 
+import type { Overrun } from '#engine/dispatch/workers/overrun-tally'
 import type { UnreadableCount } from '#engine/dispatch/workers/unreadable-tasks'
 import type { RaftGroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -52,6 +53,7 @@ export class QueueTotals {
   readonly failing: ScheduleGroup<FailingSchedule>[] = []
   readonly missed: Missed[] = []
   readonly unreadable: UnreadableCount[] = []
+  readonly overruns: Overrun[] = []
 
   constructor(name: QualifiedName) {
     this.namespace = name.namespace
@@ -153,6 +155,7 @@ export class Survey {
     for (const row of answer.missed ?? []) this.getOrCreateTotals(row.queue).missed.push(row)
     for (const row of answer.unreadable ?? [])
       this.getOrCreateTotals(row.queue).unreadable.push(row)
+    for (const row of answer.overruns ?? []) this.getOrCreateTotals(row.queue).overruns.push(row)
     for (const [namespace, stats] of answer.receivers ?? []) {
       const hosts = stats.map((one) => ({ ...one, host: targetOfHost(one.host) }))
       this.receivers.set(namespace, (this.receivers.get(namespace) ?? []).concat(hosts))

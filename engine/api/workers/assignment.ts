@@ -10,9 +10,10 @@ import { progressToWire } from '#engine/shard/family-output'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import {
+  computeOverrunMsMax,
   countedAttempts,
   formatIdempotencyKey,
-  limits,
+  latestLevel,
   listGrantedSteps,
   namespaceOf,
   type TaskRecord,
@@ -58,7 +59,8 @@ export function buildAssignment(
     inputForm: '',
     mayIgnoreFields: false,
     mayLeaseNext: !mayHoldBackOthers(task, view),
-    overrunLimit: lease?.overrun === undefined ? null : toDuration(limits.overrunMsMax),
+    overrunLimit:
+      lease?.overrun === undefined ? null : toDuration(computeOverrunMsMax(task, latestLevel)),
   }
 }
 

@@ -10,9 +10,9 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { afterFailoverMs } from '#engine/dispatch/workers/attempt-timeouts'
 import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
-import { createWork, propose, startSoloMatcher } from '#engine/testing/solo-matcher'
+import { createWork, propose, startSoloMatcher, workDefinition } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { limits, type TaskRecord } from '#machine'
+import { limits, type TaskDefinition, type TaskRecord } from '#machine'
 import { type Handler, serve } from '../request/methods.ts'
 import { explain } from '../tasks/reads/task-explain.ts'
 import { taskToWire } from '#engine/shard/task-output'
@@ -105,7 +105,10 @@ test('a polled attempt times out, with its backoff, whether its worker says so o
     assert.equal(attempts[0]?.outcome, 'TIMED_OUT')
     assert.ok(nextAttemptAtMs > clock.wallMs() + 50_000)
   }
-  assert.match(task('fails').attempts[0]?.error ?? '', /attempt timeout: aborted$/)
+  assert.match(
+    task('fails').attempts[0]?.error ?? '',
+    /timeout \(the task may take 5 s; raise .*\): aborted$/,
+  )
   await assert.rejects(ask('HeartbeatTask', { report: silent }), /its attempt timed out/)
 })
 
@@ -304,6 +307,128 @@ test('LEASE-10: a task waits for a handler that overruns, up to the limit', asyn
   await pass(5_000)
   const outcomes = ids.map((id) => task(id).attempts[0]?.outcome)
   assert.deepEqual(outcomes, ['SUCCEEDED', 'TIMED_OUT', 'TIMED_OUT', 'CANCELLED'])
+})
+
+/** A second task with this key replaces the first. */
+const reservation = {
+  key: 'default/k',
+  windowMs: dayMs,
+  onConflict: 'DEBOUNCE',
+  maxWaitMs: 0,
+} as const
+
+/** Starts a shard whose task `a` has a handler that never ends, on a worker that stays alive. */
+async function startSlowJob(t: TestContext, level = Infinity, own: Partial<TaskDefinition> = {}) {
+  const shard = await start(t, { level })
+  const retry = { ...anyDefinition.retry, maxAttempts: 0, maxAgeMs: 0, maxBackoffMs: 1_000 }
+  const settings = { attemptTimeoutMs: 5_000, retentionMs: dayMs, retry, ...own }
+  const definition = { ...workDefinition(shard.clock.wallMs()), ...settings }
+  await propose(shard, {
+    type: 'CreateTask',
+    key: 'default/a',
+    definition,
+    requestHash: 0,
+    reservation,
+  })
+  /** Begins an attempt, and lets it time out. */
+  const begin = async () => {
+    await shard.pass(2_000)
+    const report = await shard.lease({ reportsTimeouts: true, leaseTtl: seconds(43_200) })
+    await shard.pass(5_000)
+    return report
+  }
+  /** Returns the minutes for which the task waits for its handler from now on. */
+  const measureWait = async (): Promise<number> => {
+    for (let minutes = 0; ; minutes += 5) {
+      const { lease } = shard.task('a')
+      if (lease === undefined) return minutes
+      await propose(shard, { type: 'RenewSession', sessionId: lease.sessionId })
+      await shard.pass(limits.overrunMsMax)
+    }
+  }
+  const measureWaits = async (count: number): Promise<number[]> => {
+    const waits = []
+    while (waits.length < count) waits.push(await begin().then(measureWait))
+    return waits
+  }
+  return { ...shard, begin, measureWait, measureWaits }
+}
+
+test('LEASE-11: the wait grows while handlers are abandoned in a row, from level 16 on', async (t) => {
+  const job = await startSlowJob(t)
+  assert.deepEqual(await job.measureWaits(4), [5, 30, 180, 1_440])
+  await job.ask('FailTask', { report: await job.begin(), failed: { message: 'aborted' } })
+  assert.deepEqual(await job.measureWaits(2), [5, 30])
+  const upgraded = await startSlowJob(t, 15)
+  assert.deepEqual(await upgraded.measureWaits(2), [5, 5])
+  await upgraded.begin()
+  await propose(upgraded, { type: 'RaiseLevel', level: 16 })
+  assert.equal(await upgraded.measureWait(), 180)
+})
+
+test('LEASE-11: the wait does not grow beyond the last chance of a retry', async (t) => {
+  const retry = { ...anyDefinition.retry, maxAttempts: 0, maxAgeMs: 0, maxBackoffMs: 1_000 }
+  const last = await startSlowJob(t, Infinity, { retry: { ...retry, maxAttempts: 3 } })
+  assert.deepEqual(await last.measureWaits(3), [5, 30, 5])
+  const redrive = {
+    key: 'default/a',
+    expectedVersion: 0,
+    fireAtMs: last.clock.wallMs() + 1_000,
+    requestHash: 0,
+  }
+  await propose(last, { type: 'RetryTask', ...redrive })
+  assert.deepEqual(await last.measureWaits(2), [5, 30])
+  const aged = await startSlowJob(t, Infinity, { retry: { ...retry, maxAgeMs: 18 * 60_000 } })
+  assert.deepEqual(await aged.measureWaits(2), [5, 15])
+  assert.equal(aged.task('a').endReason, 'MAX_AGE')
+})
+
+test('LEASE-11: a grown wait ends with its reason, and outlasts a failover', async (t) => {
+  type Job = Awaited<ReturnType<typeof startSlowJob>>
+  type Reports = { readonly first: object; readonly second: object }
+  const update = (job: Job, change: Partial<TaskDefinition>) => {
+    const definition = { ...job.task('a').definition, ...change }
+    const request = { key: 'default/a', expectedVersion: 0, requestHash: 0 }
+    return propose(job, { type: 'UpdateTask', ...request, definition })
+  }
+  const events: Record<string, (job: Job, reports: Reports) => unknown> = {
+    'a failover: 20 RETRYING': async (job) => {
+      job.matcher.lead(2)
+      await job.pass(0)
+    },
+    'its success: 0 COMPLETED': (job, { second }) => job.ask('CompleteTask', { report: second }),
+    'a late success: 5 COMPLETED': (job, { first }) =>
+      assert.rejects(
+        job.ask('CompleteTask', { report: first, completed: { acceptLate: true } }),
+        /success is recorded/,
+      ),
+    'a lost worker: 0 RETRYING': (job) =>
+      propose(job, { type: 'CloseSession', sessionId: job.task('a').lease?.sessionId ?? 0 }),
+    'a cancel: 5 CANCELLED': (job) => job.cancel('a'),
+    'a replacement: 5 CANCELLED': (job) =>
+      propose(job, {
+        type: 'CreateTask',
+        key: 'default/b',
+        definition: workDefinition(0),
+        requestHash: 0,
+        reservation,
+      }),
+    'fewer attempts: 5 FAILED': (job) =>
+      update(job, { retry: { ...anyDefinition.retry, maxAttempts: 2 } }),
+    'at most once: 5 FAILED': (job) => update(job, { guarantee: 'AT_MOST_ONCE' }),
+  }
+  for (const [expected, happen] of Object.entries(events)) {
+    const job = await startSlowJob(t)
+    const first = await job.begin()
+    await job.measureWait()
+    const second = await job.begin()
+    for (const _ of [1, 2]) await job.pass(limits.overrunMsMax)
+    await happen(job, { first, second })
+    assert.equal(
+      `${expected.split(':')[0]}: ${await job.measureWait()} ${job.task('a').state}`,
+      expected,
+    )
+  }
 })
 
 test("LEASE-9: a worker's late success counts only if the worker vouches for it", async (t) => {

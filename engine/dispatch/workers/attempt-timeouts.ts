@@ -4,7 +4,7 @@
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { setBounded } from '#engine/kernel/caches'
-import { type LeasedTask, timeoutAtMs } from '#machine'
+import { abandonedErrorType, type LeasedTask, type TaskRecord, timeoutAtMs } from '#machine'
 import { type HeldTask, isWorkerSession } from './work-calls.ts'
 import type { LeaderContext } from '../pass/work-plan.ts'
 
@@ -16,6 +16,8 @@ const extensionsMax = 1_024
 /** Results that were held up by a failover or a stall get this long to reach the leader. */
 export const afterFailoverMs = 3_000
 
+const timeoutError = 'the worker did not end it within the attempt timeout'
+
 /**
  * Builds the report of a timed-out attempt. If the worker sent a report of its own (`said`), that
  * report's error, response and details are preserved.
@@ -25,13 +27,33 @@ export function buildTimeoutReport(nowMs: number, said?: AttemptReport): Attempt
   return {
     outcome: 'TIMED_OUT',
     status: 0,
-    error: `the worker did not end it within the attempt timeout${said ? `: ${said.error}` : ''}`,
+    error: `${timeoutError}${said ? `: ${said.error}` : ''}`,
     response: said?.response ?? new Uint8Array(0),
     startedAtMs: nowMs,
     endedAtMs: nowMs,
     retryAfterMs: 0,
     details: { kind: 'TIMEOUT', errorType, contentType, truncated },
   }
+}
+
+/** Builds the report of an attempt whose handler is still running at the end of its overrun. */
+export function buildAbandonedReport(nowMs: number): AttemptReport {
+  return {
+    ...buildTimeoutReport(nowMs),
+    error: `${timeoutError}: its handler was still running when the wait for it ended`,
+    details: { kind: 'TIMEOUT', errorType: abandonedErrorType, contentType: '', truncated: false },
+  }
+}
+
+/** Names the job and its timeout in the error of a timed-out attempt. Other errors stay. */
+export function addTimeoutAdvice(error: string, { definition }: TaskRecord): string {
+  if (!error.startsWith(timeoutError)) return error
+  const { extra, attemptTimeoutMs } = definition
+  const what = extra?.handler ? `job ${extra.handler}` : 'the task'
+  const limit = `${what} may take ${attemptTimeoutMs / 1_000} s`
+  // The advice comes first, because a long error of the handler is truncated.
+  const rest = error.slice(timeoutError.length)
+  return `${timeoutError} (${limit}; raise its timeout if it needs longer)${rest}`
 }
 
 export class AttemptTimeouts {

@@ -160,6 +160,8 @@ export interface TouchedTask extends HeldTask {
   readonly output?: AttemptOutput | undefined
   /** Marks the attempt as past its timeout. Only the leader itself sets this. */
   readonly hasTimedOut?: boolean
+  /** Adds a period to the attempt's overrun (LEASE-11). Only the leader itself sets this. */
+  readonly overrunPeriod?: number
   /** The gateway may hold the grant this long, which must not count towards its timeout. */
   readonly heldMsMax?: number
   /** True if the worker has begun to shut down (ATTEMPT-4). */

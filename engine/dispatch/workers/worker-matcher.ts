@@ -12,20 +12,20 @@ import { readTaskView } from '#engine/shard/task-view'
 import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { createHeadChooser, isOldOrder } from '../old-peers/old-gateways.ts'
 import { type Command, isTooLateToStart, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
-import { AttemptTimeouts, buildTimeoutReport } from './attempt-timeouts.ts'
+import { AttemptTimeouts } from './attempt-timeouts.ts'
 import { CallQueue, buildRedirectError, type PendingCall } from '../pass/call-queue.ts'
 import type { ResourceQueues } from '../hosts/resource-queues.ts'
 import type { ShardLimits } from '../permits/shard-limits.ts'
 import { pauseCondition, StartConditions } from '../pass/start-conditions.ts'
 import { MissedStarts } from './missed-starts.ts'
 import { TaskPicker } from './task-picker.ts'
+import { OverrunTally } from './overrun-tally.ts'
 import { UnreadableTasks } from './unreadable-tasks.ts'
 import type { TaskLine, WaitingTask } from '../lines/waiting-tasks.ts'
 import { WorkAnnouncer } from './work-announcer.ts'
 import {
   type AwaitWorkAnswer,
   type AwaitWorkRequest,
-  type HeldTask,
   isWorkerSession,
   type LeaseWorkAnswer,
   type LeaseWorkRequest,
@@ -41,7 +41,7 @@ import {
   settleGrant,
   type WorkPlan,
 } from '../pass/work-plan.ts'
-import { planTouch } from './worker-updates.ts'
+import { buildTimeoutRequest, planTouch } from './worker-updates.ts'
 
 export const workLimits = {
   /** The approximate size limit for the tasks in one response. The last task may exceed it. */
@@ -93,6 +93,7 @@ export class WorkerMatcher {
   private readonly timeouts: AttemptTimeouts
   private readonly conditions: StartConditions
   readonly unreadable: UnreadableTasks
+  readonly overruns = new OverrunTally()
   /**
    * The longest TTL of a worker session opened here in this term. The scheduler needs it to protect
    * sessions from clock jumps (LEADER-5).
@@ -149,6 +150,7 @@ export class WorkerMatcher {
     this.passWaiters.follow()
     this.asOfMs = 0
     this.unreadable.clear()
+    this.overruns.clear()
     this.announcer.finishPolls()
   }
 
@@ -349,27 +351,11 @@ export class WorkerMatcher {
     }
   }
 
-  /**
-   * Ends each attempt that has timed out, unless it may overrun. In an overrun, the attempt keeps
-   * its lease past the timeout until the worker reports that the handler has stopped, so that the
-   * retry does not overlap that handler (LEASE-10).
-   */
   private planTimeouts(asOfMs: number): WorkPlan | undefined {
     const over = this.timeouts.take(asOfMs)
     if (over.length === 0) return undefined
-    const report = buildTimeoutReport(this.options.clock.wallMs())
-    const mayOverrun = ({ key }: HeldTask): boolean => {
-      const task = this.options.machine().readTask(key)
-      // An overrun only serves to delay the retry, and a cancelled task is never retried.
-      return task?.lease?.overrun === 'ALLOWED' && task.state !== 'CANCELLED'
-    }
-    const request = {
-      sessions: [],
-      touches: over
-        .filter(mayOverrun)
-        .map((held) => ({ ...held, started: false, hasTimedOut: true })),
-      results: over.filter((held) => !mayOverrun(held)).map((held) => ({ ...held, report })),
-    }
+    const { machine, clock } = this.options
+    const request = buildTimeoutRequest(machine(), over, { asOfMs, wallMs: clock.wallMs() })
     const call = { request, resolve: () => this.announcer.finishPolls(), reject: () => {} }
     return this.planTouch(call, asOfMs)
   }
@@ -381,7 +367,13 @@ export class WorkerMatcher {
     const { machine, random, limits } = this.options
     const onNeverBegun = (task: TaskRecord, heldMs: number): void =>
       limits.permits?.refundStart(task, heldMs)
-    const parts = { machine, random, onNeverBegun, unreadable: this.unreadable }
+    const parts = {
+      machine,
+      random,
+      onNeverBegun,
+      unreadable: this.unreadable,
+      overruns: this.overruns,
+    }
     const { commands, bytes, answer } = planTouch(request, parts, asOfMs)
     return {
       commands: commands.map(commandToFields),

@@ -12,6 +12,7 @@ import {
   backoffMs,
   type Command,
   countedAttempts,
+  findNextOverrunPeriod,
   type Lease,
   limits,
   logBytes,
@@ -21,14 +22,16 @@ import {
   type TaskRecord,
   timeoutAtMs,
 } from '#machine'
-import { buildTimeoutReport } from './attempt-timeouts.ts'
+import { addTimeoutAdvice, buildAbandonedReport, buildTimeoutReport } from './attempt-timeouts.ts'
 import { defaultRules, buildAttemptRules } from '../executors/retry-policy.ts'
+import type { OverrunTally } from './overrun-tally.ts'
 import type { UnreadableTasks } from './unreadable-tasks.ts'
 import {
   type HeldTask,
   isWorkerSession,
   type ReportedTask,
   type ActiveLease,
+  type TouchedTask,
   type TouchWorkAnswer,
   type TouchWorkRequest,
 } from './work-calls.ts'
@@ -47,6 +50,7 @@ export function planTouch(
     readonly machine: () => Machine
     readonly random: () => number
     readonly unreadable?: UnreadableTasks
+    readonly overruns?: OverrunTally
     /** Called once for each lease that has ended after `heldMs` without a call of its handler. */
     readonly onNeverBegun?: (task: TaskRecord, heldMs: number) => void
   },
@@ -65,7 +69,8 @@ export function planTouch(
   const touchedAt = touches.map((touched) => {
     const { token, started, progress, output, hasTimedOut, isStopping, isShared } = touched
     const { task, sessionIds } = resolveReportedLease(machine, touched)
-    const items = [{ task, token, started, progress, output, hasTimedOut, isStopping, isShared }]
+    const marks = { hasTimedOut, overrunPeriod: touched.overrunPeriod, isStopping, isShared }
+    const items = [{ task, token, started, progress, output, ...marks }]
     return pushPerSession(sessionIds, (sessionId) => ({ type: 'TouchLeases', sessionId, items }))
   })
   let bytes = commands.length * itemBytes
@@ -79,6 +84,7 @@ export function planTouch(
     const late = isOver ? prepareLateSuccess(machine, reported) : undefined
     const hasRun = versions === undefined && reported.report.outcome !== 'NOT_SENT'
     if (hasRun) of.unreadable?.forget(task)
+    if (!isOver && reported.report.outcome === 'SUCCEEDED') of.overruns?.noteSuccess(record)
     if (record?.lease?.worker !== undefined && (!hasRun || isPutOffByWorker(reported.report)))
       neverBegun.push({ at, record, heldMs: asOfMs - record.lease.grantedAtMs })
     const givenBack =
@@ -119,6 +125,42 @@ export function planTouch(
     }
   }
   return { commands, bytes, answer }
+}
+
+/**
+ * Builds the leader's own request for the attempts whose time is up. An attempt that may overrun
+ * keeps its lease, so that its retry does not overlap the handler (LEASE-10). The others end.
+ */
+export function buildTimeoutRequest(
+  machine: Machine,
+  over: readonly HeldTask[],
+  { asOfMs, wallMs }: { readonly asOfMs: number; readonly wallMs: number },
+): TouchWorkRequest {
+  const [touches, results]: [TouchedTask[], ReportedTask[]] = [[], []]
+  for (const held of over) {
+    const task = machine.readTask(held.key)
+    // An overrun only serves to delay the retry, and a cancelled task is never retried.
+    if (task?.lease?.overrun === 'ALLOWED' && task.state !== 'CANCELLED')
+      touches.push({ ...held, started: false, hasTimedOut: true })
+    else if (task?.lease?.overrun === 'BEGUN') {
+      const report = buildAbandonedReport(wallMs)
+      const retryAtMs = asOfMs + computeShortestBackoffMs(task, report)
+      const overrunPeriod = Number.isFinite(retryAtMs)
+        ? findNextOverrunPeriod(task, machine.level, retryAtMs)
+        : undefined
+      if (overrunPeriod === undefined) results.push({ ...held, report })
+      else touches.push({ ...held, started: false, overrunPeriod })
+    } else results.push({ ...held, report: buildTimeoutReport(wallMs) })
+  }
+  return { sessions: [], touches, results }
+}
+
+/** Returns Infinity if one of the task's retry rules ends it at this report. */
+function computeShortestBackoffMs(task: TaskRecord, report: AttemptReport): number {
+  const ruled = applyRetryRules(task, report)
+  if (ruled.outcome !== report.outcome) return Infinity
+  const after = { attempt: countedAttempts(task), jitter: 0, retryAfterMs: 0 }
+  return ruled.backoffMs ?? backoffMs(task.definition.retry, after)
 }
 
 /** A handler's snooze restarts the task's age. A worker's own does not (CLIENT-31). */
@@ -197,7 +239,8 @@ function buildWorkerResult(
   // A worker's attempt counts from the grant: it starts at once, but reports that later or never.
   const begunMs = isWorkers ? undefined : lease?.startedAtMs
   const startedAtMs = begunMs ?? lease?.grantedAtMs ?? report.startedAtMs
-  const result = { ...report, task: number, token: lease?.token ?? 0, startedAtMs, jitter }
+  const error = addTimeoutAdvice(report.error, task)
+  const result = { ...report, error, task: number, token: lease?.token ?? 0, startedAtMs, jitter }
   // Without steps there is nothing to wait for. Below their feature level, the flag would also get
   // the leader's whole entry refused.
   if (report.awaitsSteps === true && task.extra?.steps === undefined) {

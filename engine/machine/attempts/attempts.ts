@@ -21,6 +21,7 @@ import type {
 import { isInterruption, isLossExcused } from './interruptions.ts'
 import { isCompletedBy, isKnownDone, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
+import { addOverrunPeriod } from './overruns.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { failAbandonedGroups } from '../groups/open-groups.ts'
@@ -109,12 +110,9 @@ function applyProgress(state: State, task: LeasedRecord, touched: TouchedLease):
   ) {
     extendLease(state, task, { ...task.lease, isShared: true })
   }
+  const period = touched.hasTimedOut === true ? 1 : touched.overrunPeriod
+  if (period !== undefined && addOverrunPeriod(state, task, period)) return
   const { lease } = task
-  if (touched.hasTimedOut === true && lease.overrun === 'ALLOWED') {
-    const deadlineMs = lease.deadlineMs + limits.overrunMsMax
-    extendLease(state, task, { ...lease, overrun: 'BEGUN', deadlineMs })
-    return
-  }
   const { started, progress } = touched
   const starts = started && task.state === 'CLAIMED'
   const moves = progress !== undefined && progress !== lease.progress

@@ -17,7 +17,7 @@
 //       the lease is lost: a handler that is still stopping counts for limits and ordering keys.
 //   LEASE-10. Two handlers of one task do not run at the same time. If the worker reports the end
 //       of a handler that has timed out, the lease outlasts the timeout until the worker reports or
-//       falls silent, but by no more than `limits.overrunMsMax`. This time is called the overrun.
+//       falls silent. This time is called the overrun, and overruns.ts limits it.
 
 import { assert } from '#base/assert'
 import { compareNumbers } from '#base/order'
@@ -77,7 +77,17 @@ export class LeaseIndex {
     assert(!this.#byTask.has(number), 'LEASE-1: a task has at most one lease', () => key)
     const { sessionId, token, attempt, deadlineMs } = lease
     const scopes = listScopes(task, this.#queues.buildNames(key, task.definition.queue))
-    this.#byTask.set(number, { key, number, sessionId, token, attempt, deadlineMs, scopes })
+    const isOverrunning = lease.overrun === 'BEGUN'
+    this.#byTask.set(number, {
+      key,
+      number,
+      sessionId,
+      token,
+      attempt,
+      deadlineMs,
+      isOverrunning,
+      scopes,
+    })
     for (const scope of scopes) this.#changeCount(scope, 1)
     this.listener?.leaseAdded(task, scopes)
     const ofSession = this.#bySession.get(sessionId)

@@ -231,6 +231,8 @@ export interface Lease extends AttemptFacts {
   readonly expiresAtMs?: number | undefined
   /** Whether the lease may outlast the attempt's timeout, or does so already (LEASE-10). */
   readonly overrun?: (typeof overrunStages)[number] | undefined
+  /** The number of the overrun's current period, from the second on (LEASE-11). */
+  readonly overrunPeriod?: number | undefined
   /** A late success, which completes the task if this attempt does not succeed (LEASE-9). */
   readonly earlierSuccess?: AttemptRecord | undefined
   /** True once the worker has said that it is stopping, and so may be killed (ATTEMPT-4). */

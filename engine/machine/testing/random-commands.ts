@@ -2,6 +2,7 @@
 // could send to the state machine.
 
 import type { Prng } from '#base/prng'
+import { rulesSince } from '#base/feature-levels'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { AttemptResult, Command, CommandBatch } from '../command.ts'
 import { noSession } from '../attempts/leases.ts'
@@ -210,6 +211,9 @@ function randomTouch(prng: Prng, leader: Machine): Command {
     token: token - (prng.chance({ numerator: 1, denominator: 6 }) ? 1 : 0),
     progress: prng.pick([undefined, 'half', 'whole']),
     ...(leader.appliedIndex % 2 === 0 && { hasTimedOut: true }),
+    ...(leader.level >= rulesSince.overrunsGrow && {
+      overrunPeriod: 2 + (leader.appliedIndex % 2),
+    }),
     ...(leader.appliedIndex % 3 === 0 && { isStopping: true }),
     ...(leader.appliedIndex % 2 === 0 && { isShared: true }),
     output: prng.pick([

@@ -299,6 +299,7 @@ export class ScenarioPlayer {
         task: task.number,
         token,
         hasTimedOut,
+        overrunPeriod: parseNumberOption(line.options, 'period', 0) || undefined,
         isStopping: line.words.includes('stopping'),
         isShared: line.words.includes('shared'),
         output: parseLog(line),

@@ -6,6 +6,7 @@
 //       from a bounded number of reads. It says where it is incomplete.
 
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
+import type { Overrun } from '#engine/dispatch/workers/overrun-tally'
 import type { UnreadableCount } from '#engine/dispatch/workers/unreadable-tasks'
 import { type Clock, nextTurn } from '#base/clock'
 import type { DueCounter } from '#engine/shard/query/due-counter'
@@ -78,6 +79,8 @@ export interface ShardConditions {
   readonly receivers?: readonly (readonly [namespace: string, stats: readonly ReceiverStats[]])[]
   /** This covers all queues, whatever the scopes. Version 0.7.0 does not send it. */
   readonly unreadable?: readonly UnreadableCount[]
+  /** This covers all queues too. Versions before 0.12.0 do not send it. */
+  readonly overruns?: readonly Overrun[]
   /** The rows' `dead` includes these. Versions before 0.11.0 do not send them. */
   readonly settled?: readonly SettledReport[]
 }

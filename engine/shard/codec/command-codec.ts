@@ -171,6 +171,7 @@ const declared: Declarations = {
         hasTimedOut: optional(flag, { since: 11, isDroppable: true, none: 0 }),
         isStopping: optional(flag, { since: 12, isDroppable: true, none: 0 }),
         isShared: optional(flag, { since: 13, isDroppable: true, none: 0 }),
+        overrunPeriod: optional(number, { since: 16, isDroppable: true, none: 0 }),
       }),
     ),
   },

@@ -18,6 +18,7 @@ import {
 import { executorName, visibleState } from '#engine/shard/task-output'
 import {
   isContentInDoubt,
+  abandonedErrorType,
   ageBeginsMs,
   type AttemptRecord,
   computeEarliestStartMs,
@@ -473,9 +474,12 @@ function explainRunning(task: TaskRecord, state: VisibleTaskState): Explanation 
   const who = lease === undefined ? '' : ` on ${executor} under token ${lease.token}`
   if (lease?.overrun === 'BEGUN') {
     const fact = `attempt ${lease.attempt} has timed out, but its handler is still running${who}`
+    const advice = `raise its timeout of ${describeDuration(task.definition.attemptTimeoutMs)}`
+    const wasAbandoned = task.attempts.at(-1)?.details?.errorType === abandonedErrorType
+    const until = `${wasAbandoned ? 'at least ' : ''}until this time`
     return buildExplanation(
       'OVERRUN',
-      `${fact}; the task waits for it until this time`,
+      `${fact}; if it needs longer, ${advice}; the task waits for it ${until}`,
       timeoutAtMs(lease),
     )
   }
