@@ -226,6 +226,7 @@ test('the client exports exactly these values', () => {
     'defaultRetryPolicy',
     'enqueueTasks',
     'filterOf',
+    'isJobProcess',
     'job',
     'joinKeySlices',
     'newTaskId',

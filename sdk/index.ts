@@ -101,6 +101,7 @@ export {
 export type { ApplicationLog, DeclareResult } from './jobs/declarer.ts'
 export type { AwaitedJobs, MemberFailure, MemberResult } from './jobs/awaited.ts'
 export { chain, type Step } from './jobs/chain.ts'
+export { isJobProcess } from './processes/job-process.ts'
 export type { HealthOptions } from './jobs/health.ts'
 export type { JobStyle } from './jobs/job-style.ts'
 export type { Duration } from './jobs/durations.ts'

@@ -13,6 +13,8 @@ import type { SchedulerClientOptions } from '../calls/options.ts'
 import { retryThroughOutages } from '../calls/call-retry-state.ts'
 import { elsewhere, flag, listOf, shape, text, whole } from '../base/shape.ts'
 import { pick, withoutUnset } from '../base/wire-values.ts'
+import { type JobProcess, thisJobProcess } from '../processes/job-process.ts'
+import { readProcessSettings } from '../processes/process-options.ts'
 import type { StopOptions, WorkerSettings } from '../worker/worker-types.ts'
 import { leaseTtlMsDefault, stopMsDefault, Worker } from '../worker/worker.ts'
 import { IdleWatch } from '../worker/idle-watch.ts'
@@ -31,6 +33,12 @@ import { createJobQueue, type JobQueue } from './job-tasks.ts'
 import type { Handlers, JobDefaults, Middleware } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
 import { OwnQueues } from './own-queues.ts'
+import {
+  createOutdatedError,
+  type LoadedApplication,
+  PoolProcesses,
+  serveWorker,
+} from './pool-processes.ts'
 import { buildPoolId, planPools, type PoolSettings } from './pools.ts'
 import { registerRunning } from './running-applications.ts'
 import { exitBeforeRetries, listenForStop } from './work-process.ts'
@@ -134,7 +142,11 @@ export interface RunningApplication extends AsyncDisposable {
   readonly healthPort: number | undefined
   /** Stops taking new jobs, and waits for the running jobs to finish. */
   stop(options?: StopOptions): Promise<void>
-  /** Resolves once the worker has stopped, whether through `stop()` or its `idleTimeout`. */
+  /**
+   * Resolves once the worker has stopped, whether through `stop()` or its `idleTimeout`. It rejects
+   * with WORKER_OUTDATED if a job process has found newly deployed code. Unless you handle that, it
+   * ends the program, so that its supervisor restarts it.
+   */
   whenStopped(): Promise<void>
 }
 
@@ -142,6 +154,14 @@ interface Launched {
   readonly running: RunningApplication
   readonly workers: readonly Worker[]
   readonly log: ApplicationLog
+}
+
+/** In a job process, `start()` returns this in place of a second worker. */
+const notRunning: RunningApplication = {
+  healthPort: undefined,
+  stop: () => Promise.resolve(),
+  whenStopped: async () => await thisJobProcess?.dismissed,
+  [Symbol.asyncDispose]: () => Promise.resolve(),
 }
 
 /** Groups jobs, and connects them to a cluster. It connects when it is first used. */
@@ -222,8 +242,14 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
    * further signal, at least two seconds later, ends the process immediately. If a job ignores its
    * abort and is still running five seconds after this has returned, the process is ended too,
    * unless that job is never retried.
+   *
+   * In a job process, this runs the jobs that its worker sends, until that process is to exit.
    */
   async work(...[options]: WorkArguments<Jobs>): Promise<void> {
+    if (thisJobProcess !== undefined) {
+      await this.serveIfWanted(thisJobProcess, options ?? {})
+      return await thisJobProcess.dismissed
+    }
     const controller = new AbortController()
     const { signal } = controller
     const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve))
@@ -247,15 +273,41 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
 
   /**
    * Starts like `work`, but leaves signal handling to the caller. Resolves once the worker is
-   * taking jobs.
+   * taking jobs. With `processes`, it needs an `entry`.
    */
   async start(...[options]: WorkArguments<Jobs>): Promise<RunningApplication> {
-    return (await this.launch(options ?? {}, new AbortController().signal)).running
+    const given: WorkOptions = options ?? {}
+    const hasProcesses = given.processes !== undefined
+    if (hasProcesses && given.entry === undefined) {
+      const why = 'or each job process would run your whole program'
+      throw invalidArgument('entry', `is required, ${why}: give a script that calls app.work()`)
+    }
+    if (thisJobProcess === undefined)
+      return (await this.launch(given, new AbortController().signal)).running
+    if (hasProcesses && (await this.serveIfWanted(thisJobProcess, given))) {
+      // The code that follows `start()` is meant for the worker's own process.
+      await thisJobProcess.dismissed
+      process.exit()
+    }
+    return notRunning
   }
 
   /** Closes the client if the application created it. A process can exit without calling this. */
   close(): void {
     this.ownClient?.close()
+  }
+
+  /** Returns false if the job process belongs to another of the program's workers. */
+  private async serveIfWanted(jobProcess: JobProcess, options: WorkOptions): Promise<boolean> {
+    if (jobProcess.role.application !== this.name) return false
+    checkWork(options, '')
+    const { revision } = await Declarer.of(this.declarable)
+    const { jobs } = this.selectJobsAndQueues(options, this.logToConsole)
+    return serveWorker(jobProcess, this.describeLoaded(revision, options), jobs)
+  }
+
+  private describeLoaded(revision: string, { onHandlerError }: WorkOptions): LoadedApplication {
+    return { name: this.name, revision, version: this.version, onHandlerError }
   }
 
   /**
@@ -270,7 +322,10 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const log = guardCallback('log', options.log ?? this.logToConsole)
     const deadlineMs = optionalMs(options.stopTimeout, 'stopTimeout')
     const declarer = await Declarer.of(this.declarable)
-    const workers = this.createWorkers(options, declarer.revision, log)
+    const settings = readProcessSettings(options, optionalMs(options.killAfter, 'killAfter'))
+    const loaded = this.describeLoaded(declarer.revision, options)
+    const processes = settings && new PoolProcesses(settings, loaded, log)
+    const workers = this.createWorkers(options, declarer.revision, log, processes)
     stopWhenIdle(workers, options.idleTimeout, (message) => {
       log('INFO', message)
       void stop()
@@ -284,6 +339,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       if (count > 0 && !stopped.signal.aborted) log('INFO', describeStop(count, stopOptions))
       stopped.abort()
       await Promise.all(workers.map((worker) => worker.stop(stopOptions)))
+      await processes?.close()
       health?.close().closeAllConnections()
     }
     const onFailure = (error: Error): void => log('ERROR', `could not declare: ${error.message}`)
@@ -300,6 +356,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     )
     const declareOnce = (): Promise<unknown> => declarer.declare(client, log, call)
     try {
+      await processes?.start(signal)
       if (declare) await retryThroughOutages(declareOnce, { signal, onFailure: onFirstFailure })
       signal.throwIfAborted()
       signal.addEventListener('abort', () => void stop())
@@ -310,14 +367,27 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     }
     if (declare) repeat(declareOnce, onFailure, call.signal)
     const healthPort = (health?.address() as AddressInfo | undefined)?.port
-    const whenStopped = (): Promise<void> =>
-      Promise.all(workers.map((worker) => worker.whenStopped())).then(() => stop())
+    const awaitStop = async (): Promise<void> => {
+      const ends = [Promise.all(workers.map((worker) => worker.whenStopped()))]
+      await Promise.race(processes ? [...ends, processes.whenDrainedForDeploy()] : ends)
+      const isOutdated = processes?.isOutdated === true && !stopped.signal.aborted
+      await stop()
+      if (isOutdated) throw createOutdatedError()
+    }
+    // If nobody handles this promise's rejection, it ends the program, which is intended.
+    const ended = processes && awaitStop()
+    const whenStopped = (): Promise<void> => ended ?? awaitStop()
     const running = { healthPort, stop, whenStopped, [Symbol.asyncDispose]: () => stop() }
     return { running, workers, log }
   }
 
   /** Creates one worker for each pool. */
-  private createWorkers(options: WorkOptions, revision: string, log: ApplicationLog): Worker[] {
+  private createWorkers(
+    options: WorkOptions,
+    revision: string,
+    log: ApplicationLog,
+    processes: PoolProcesses | undefined,
+  ): Worker[] {
     const { client, name, version } = this
     const { workerId = newWorkerId(), leaseTtl, leaseTtlMs } = options
     if (leaseTtl !== undefined && leaseTtlMs !== undefined) {
@@ -337,10 +407,13 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       labels: version === undefined ? labels : { ...labels, 'schedd/version': version },
     })
     const { jobs, queues } = this.selectJobsAndQueues(options, log)
-    const workers = planPools(jobs, queues, options).map(
-      ({ suffix, ...pool }) =>
-        new Worker({ ...common, ...pool, client, workerId: buildPoolId(workerId, suffix) }),
-    )
+    const workers = planPools(jobs, queues, options).map((pool) => {
+      const own = pick(pool, 'concurrency', 'queues', 'handlers')
+      const id = buildPoolId(workerId, pool.suffix)
+      const worker = new Worker({ ...common, ...own, client, workerId: id })
+      if (processes !== undefined) worker['useExecutor'](processes.addPool(pool))
+      return worker
+    })
     // The pools lose their connections together, which is one outage to the user. They also crash
     // together.
     const [outage, suspects] = [new Outage(), new Suspects()]
@@ -453,6 +526,11 @@ const checkWork = shape<WorkOptions>({
   concurrency: whole,
   queueConcurrency: elsewhere,
   jobConcurrency: elsewhere,
+  processes: whole,
+  killAfter: duration,
+  maxJobs: whole,
+  maxMemory: text,
+  entry: elsewhere,
   health: shape<HealthOptions>({ port: whole, host: text }),
   leaseTtl: duration,
   declare: flag,

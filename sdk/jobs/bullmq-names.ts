@@ -37,6 +37,8 @@ const optionAdvice = new Map([
   ['lockDuration', 'pass leaseTtl to app.work()'],
   ['stalledInterval', 'pass leaseTtl to app.work()'],
   ['maxStalledCount', 'a lost worker uses up an attempt, so set retry: { attempts }'],
+  ['useWorkerThreads', 'pass processes to app.work(), which runs jobs in child processes'],
+  ['workerForkOptions', "job processes get the worker's own flags and environment"],
   ['autorun', 'a worker runs only once you call app.work() or app.start()'],
   ['metrics', 'the cluster always counts, so call app.client.history({ queue })'],
 ])

@@ -5,12 +5,15 @@
 import { createHash } from 'node:crypto'
 import { apiLimits } from '../../proto/index.ts'
 import { invalidArgument } from '../base/errors.ts'
+import { pick } from '../base/wire-values.ts'
+import { type ProcessOptions, processesMax } from '../processes/process-options.ts'
 import type { HandlerTraits } from '../worker/worker-attempt.ts'
 import type { WorkerHandler } from '../worker/worker-types.ts'
 import { concurrencyDefault, concurrencyMax } from '../worker/worker.ts'
+import { parseDurationOption } from './durations.ts'
 import { buildJobHandlers, type ServedJob } from './job-handlers.ts'
 
-export interface PoolSettings {
+export interface PoolSettings extends ProcessOptions {
   /**
    * How many jobs run at the same time, apart from those that have slots of their own through
    * `queueConcurrency` or `jobConcurrency`. Defaults to 10.
@@ -34,30 +37,43 @@ export interface Pool {
   readonly concurrency: number
   readonly queues: readonly string[]
   readonly handlers: Record<string, WorkerHandler>
+  /** This is set if the pool's processes each run a batch at a time, instead of a single job. */
+  readonly batch?: { readonly size: number; readonly waitMs: number }
 }
+
+type Slots = Omit<Pool, 'handlers'>
 
 export function planPools(
   jobs: readonly ServedJob[],
   queues: readonly string[],
   settings: PoolSettings,
 ): Pool[] {
-  const { concurrency = concurrencyDefault, queueConcurrency = {}, jobConcurrency = {} } = settings
+  const { processes, queueConcurrency = {}, jobConcurrency = {} } = settings
+  const concurrency = processes ?? settings.concurrency ?? concurrencyDefault
+  const mainField = processes === undefined ? 'concurrency' : 'processes'
   checkSizes('queueConcurrency', queueConcurrency, queues)
   checkSizes(
     'jobConcurrency',
     jobConcurrency,
     jobs.map(({ name }) => name),
   )
-  checkSize('concurrency', concurrency)
-  const shared = jobs.filter(({ name }) => !Object.hasOwn(jobConcurrency, name))
+  checkSize(mainField, concurrency, processes === undefined ? concurrencyMax : processesMax)
+  const hasProcesses = processes !== undefined
+  const batchJobs = jobs.filter(({ declaration }) => hasProcesses && declaration.batch)
+  const ownPools = Object.entries(jobConcurrency).filter(([name]) =>
+    batchJobs.every((job) => job.name !== name),
+  )
+  const shared = jobs.filter((job) => ownPools.every(([name]) => name !== job.name))
+  const buildPool = (field: string, own: readonly ServedJob[], pool: Slots): Pool =>
+    hasProcesses ? buildProcessPool(field, own, pool) : buildPlainPool(field, own, pool)
   const otherQueues = queues.filter((queue) => !Object.hasOwn(queueConcurrency, queue))
   const pools = [
-    buildPool('concurrency', shared, { suffix: '', concurrency, queues: otherQueues }),
+    buildPool(mainField, shared, { suffix: '', concurrency, queues: otherQueues }),
     ...Object.entries(queueConcurrency).map(([queue, concurrency]) => {
       const pool = { suffix: `:queue:${queue}`, concurrency, queues: [queue] }
       return buildPool(`queueConcurrency.${queue}`, shared, pool)
     }),
-    ...Object.entries(jobConcurrency).map(([name, concurrency]) => {
+    ...ownPools.map(([name, concurrency]) => {
       const own = jobs.filter((job) => job.name === name)
       return buildPool(`jobConcurrency.${name}`, own, {
         suffix: `:job:${name}`,
@@ -65,10 +81,12 @@ export function planPools(
         queues,
       })
     }),
+    ...batchJobs.map((job) => buildBatchPool(job, jobConcurrency, queues)),
   ]
   // A worker's only handler also runs tasks that name none. A job that merely has a pool to itself
   // must not be mistaken for that.
-  const traits: HandlerTraits = { needsName: jobs.length > 1 }
+  const needsName = jobs.length > 1 || jobs.some(({ declaration }) => declaration.onFailure)
+  const traits: HandlerTraits = { needsName }
   for (const handler of pools.flatMap(({ handlers }) => Object.values(handlers))) {
     Object.assign(handler, traits)
   }
@@ -79,7 +97,7 @@ export function planPools(
  * A pool has the handlers of jobs from other queues too, because a call may put a job in any queue.
  * It builds its own handlers, since pools do not share their batches.
  */
-function buildPool(field: string, jobs: readonly ServedJob[], pool: Omit<Pool, 'handlers'>): Pool {
+function buildPlainPool(field: string, jobs: readonly ServedJob[], pool: Slots): Pool {
   const handlers: Record<string, WorkerHandler> = {}
   for (const job of jobs) {
     const { batch, queue } = job.declaration
@@ -91,6 +109,36 @@ function buildPool(field: string, jobs: readonly ServedJob[], pool: Omit<Pool, '
     }
   }
   return { ...pool, handlers }
+}
+
+/** Each slot is a process. Of a batch job, the pool runs only the failure handler. */
+function buildProcessPool(field: string, jobs: readonly ServedJob[], pool: Slots): Pool {
+  checkSize(field, pool.concurrency, processesMax)
+  const handlers: Record<string, WorkerHandler> = {}
+  for (const job of jobs) {
+    Object.assign(handlers, buildJobHandlers(job))
+    if (job.declaration.batch) delete handlers[job.name]
+  }
+  return { ...pool, handlers }
+}
+
+/**
+ * With processes, a batch job always has a pool of its own. Its many tasks need only one process,
+ * while in a shared pool each would take a slot, and so a process.
+ */
+function buildBatchPool(
+  job: ServedJob,
+  jobConcurrency: Readonly<Record<string, number>>,
+  queues: readonly string[],
+): Pool {
+  const { name, declaration, batchWaitMsMax } = job
+  const { size = 1, wait = 0 } = declaration.batch ?? {}
+  const field = `jobConcurrency.${name}`
+  const concurrency = (Object.hasOwn(jobConcurrency, name) && jobConcurrency[name]) || size
+  const pool = buildPlainPool(field, [job], { suffix: `:job:${name}`, concurrency, queues })
+  checkSize(field, concurrency, size * processesMax)
+  const waitMs = Math.min(parseDurationOption(wait, 'batch.wait'), batchWaitMsMax)
+  return { ...pool, handlers: pick(pool.handlers, name), batch: { size, waitMs } }
 }
 
 function checkSizes(option: string, sizes: object, known: readonly string[]): void {
@@ -106,9 +154,9 @@ function checkSizes(option: string, sizes: object, known: readonly string[]): vo
   }
 }
 
-function checkSize(field: string, size: number): void {
-  if (Number.isInteger(size) && size >= 1 && size <= concurrencyMax) return
-  throw invalidArgument(field, `must be 1 to ${concurrencyMax}`)
+function checkSize(field: string, size: number, sizeMax: number = concurrencyMax): void {
+  if (Number.isInteger(size) && size >= 1 && size <= sizeMax) return
+  throw invalidArgument(field, `must be 1 to ${sizeMax}`)
 }
 
 /** Builds the worker id of a pool. One that would be too long ends in a hash instead. */

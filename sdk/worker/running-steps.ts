@@ -2,7 +2,7 @@
 // A short step is never reported. The end of a step needs no report, since its outcome is stored.
 
 import { monotonicMs } from '../base/clock.ts'
-import { findWatch } from './worker-signal.ts'
+import { findWatch, type SignalWatch } from './worker-signal.ts'
 import type { WorkerContext } from './worker-types.ts'
 
 const reportAfterMs = 1_000
@@ -13,7 +13,17 @@ export async function reportWhileRunning<T>(
   name: string,
   work: () => T,
 ): Promise<Awaited<T>> {
-  const { signal, openOutput } = findWatch(context)
+  const watch = findWatch(context)
+  const endStep = watch.mirror?.beginStep(name) ?? beginStep(watch, name)
+  try {
+    return await work()
+  } finally {
+    endStep()
+  }
+}
+
+/** Returns the function to call when the step has ended. */
+export function beginStep({ signal, openOutput }: SignalWatch, name: string): () => void {
   const startedMs = monotonicMs()
   let isListed = false
   const list = (): void => {
@@ -21,9 +31,7 @@ export async function reportWhileRunning<T>(
     openOutput?.().addRunningStep(name, startedMs)
   }
   const timer = setTimeout(list, reportAfterMs).unref()
-  try {
-    return await work()
-  } finally {
+  return () => {
     clearTimeout(timer)
     // The attempt's outcome then names the step that was stopped.
     if (signal.aborted) list()

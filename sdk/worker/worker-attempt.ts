@@ -20,10 +20,16 @@ import {
   UnknownField,
   UnretriedError,
 } from './worker-outcomes.ts'
-import { AttemptOutput, createLog, formatLogValue } from './worker-output.ts'
+import { AttemptOutput, createLog, formatLogValue, type OutputMirror } from './worker-output.ts'
 import { addWatchedSignal, ControllerWatch, type SignalWatch } from './worker-signal.ts'
 import type { LendableSlot } from './worker-slots.ts'
-import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
+import type {
+  FailedAttempt,
+  WorkerContext,
+  WorkerHandler,
+  WorkerHealth,
+  WorkerTask,
+} from './worker-types.ts'
 
 /**
  * An attempt is reported as RUNNING only after this time. For shorter attempts, that is not worth a
@@ -82,6 +88,22 @@ export interface Reporting {
   readonly failed: (error: unknown, attempt: FailedAttempt) => void
   /** Without it, the attempt keeps its slot until it ends. */
   readonly slot?: LendableSlot
+  readonly mirror?: OutputMirror
+}
+
+/** Runs a worker's attempts outside its process (processes/process-pool.ts). */
+export interface Executor {
+  /** The worker sets this, to hear when `countRoom` may have grown. */
+  onRoom: () => void
+  /** Says why the executor can take no attempts, unless it is merely busy. */
+  readonly refusal: Required<Pick<WorkerHealth, 'status' | 'reason'>> | undefined
+  /** Returns how many more attempts could start at once. */
+  countRoom(): number
+  /** It never rejects. */
+  run(attempt: WorkerAttempt, report: Reporting): Promise<ReportedOutcome>
+  announceStop(): void
+  /** Ends the running attempts by force. Each still gets an outcome. */
+  close(): Promise<void>
 }
 
 export class WorkerAttempt {
@@ -91,10 +113,10 @@ export class WorkerAttempt {
   outcome: ReportedOutcome | undefined
   /** How often the server has refused the outcome as invalid, and a fallback has replaced it. */
   fallbackCount = 0
-  private assignment: MessageOutputs['WorkerAssignment']
+  assignment: MessageOutputs['WorkerAssignment']
   private readonly stopping: AbortSignal
   private readonly controller = new AbortController()
-  private readonly watch: SignalWatch = new ControllerWatch(this.controller)
+  readonly watch: SignalWatch = new ControllerWatch(this.controller)
   /** Whether the server has ended the attempt. Only a success is then still worth reporting. */
   isRevoked = false
   /**
@@ -166,8 +188,11 @@ export class WorkerAttempt {
 
   /** Whether the task may run again if this attempt is handed back. */
   get mayBeRetried(): boolean {
-    const isOnce = this.assignment.task?.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE'
-    return !isOnce && !this.isCancelled
+    return !this.isAtMostOnce && !this.isCancelled
+  }
+
+  get isAtMostOnce(): boolean {
+    return this.assignment.task?.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE'
   }
 
   get isAborted(): boolean {
@@ -187,19 +212,31 @@ export class WorkerAttempt {
     this.controller.abort(reason)
   }
 
-  /** Calls the handler after `delayMs`, and resolves with the outcome. It never rejects. */
-  async run(handlers: Handlers, report: Reporting, delayMs = 0): Promise<ReportedOutcome> {
+  /**
+   * Calls the handler after `delayMs`, or lets the executor do so, and resolves with the outcome.
+   * It never rejects.
+   */
+  async run(
+    handlers: Handlers,
+    report: Reporting,
+    delayMs = 0,
+    executor?: Executor,
+  ): Promise<ReportedOutcome> {
     if (delayMs > 0) {
       await new Promise((resolve) => setTimeout(resolve, delayMs))
       if (this.isAborted) return { released: {} }
     }
     const shown = setTimeout(report.started, reportRunningAfterMs)
-    this.onOverdue = report.overdue
+    this.watch.openOutput = () => this.openOutput(report)
+    this.watch.mirror = report.mirror
     try {
+      // An executor kills a handler that ignores its signal, so none is ever overdue.
+      if (executor !== undefined) return await executor.run(this, report)
+      this.onOverdue = report.overdue
       const handler = findHandler(handlers, this.handlerName)
       refuseGenerator(handler, NonRetryableError)
       const task = toWorkerTask(this.assignment, handler)
-      const context = this.createContext(report.progress)
+      const context = this.createContext(report)
       const result = await inProcessSpan(
         () => describeProcessSpan(task, context),
         () =>
@@ -235,7 +272,7 @@ export class WorkerAttempt {
    * A lost lease interrupts a handler as a shutdown does, but is not reported as `interrupted`
    * (ATTEMPT-4). Older nodes would never count that, even if the handler blocks its loop each time.
    */
-  private convertError(thrown: unknown): ReportedOutcome {
+  convertError(thrown: unknown): ReportedOutcome {
     const cause = this.abortReason?.cause
     if (cause !== 'LEASE_LOST') return errorToOutcome(thrown, cause)
     const outcome = errorToOutcome(thrown, 'WORKER_STOPPED')
@@ -244,7 +281,7 @@ export class WorkerAttempt {
       : outcome
   }
 
-  private get abortReason(): AttemptAborted | undefined {
+  get abortReason(): AttemptAborted | undefined {
     return this.controller.signal.reason as AttemptAborted | undefined
   }
 
@@ -260,7 +297,7 @@ export class WorkerAttempt {
     return !isAbort && !(thrown instanceof Snooze)
   }
 
-  private notifyHandlerError(failed: Reporting['failed'], error: unknown): void {
+  notifyHandlerError(failed: Reporting['failed'], error: unknown): void {
     const { task, attempt, lastAttempt } = this.assignment
     failed(error instanceof UnretriedError ? error.thrown : error, {
       taskId: this.taskId,
@@ -295,15 +332,16 @@ export class WorkerAttempt {
     }
   }
 
-  private createContext(send: Reporting['progress']): WorkerContext {
+  openOutput({ progress, mirror }: Reporting): AttemptOutput {
+    this.output ??= new AttemptOutput(progress, mirror)
+    // The handler may have left a callback that logs after the attempt has ended.
+    if (this.outcome !== undefined) this.output.close()
+    return this.output
+  }
+
+  private createContext(report: Reporting): WorkerContext {
     const { task, attempt, lastAttempt, idempotencyKey } = this.assignment
-    const output = (): AttemptOutput => {
-      this.output ??= new AttemptOutput(send)
-      // The handler may have left a callback that logs after the attempt has ended.
-      if (this.outcome !== undefined) this.output.close()
-      return this.output
-    }
-    this.watch.openOutput = output
+    const output = (): AttemptOutput => this.openOutput(report)
     const context: Omit<WorkerContext, 'signal'> = {
       stopping: this.stopping,
       attemptNumber: attempt?.attemptNumber ?? 1,

@@ -38,9 +38,18 @@ export interface StepLog {
 export const runningStepLog: AsyncLocalStorage<StepLog> = new AsyncLocalStorage()
 const stepLinesMax = 20
 
+/** Gets each change at once. In a job process, it repeats them in the worker's output. */
+export interface OutputMirror {
+  write(level: LogLevel, text: string): void
+  setProgress(progress: Progress, isUrgent: boolean): void
+  /** Returns the function to call when the step has ended. */
+  beginStep(name: string): () => void
+}
+
 export class AttemptOutput {
   /** Sends a report. Returns false if the worker is not connected. */
   private readonly send: (report: Report) => boolean
+  private readonly mirror: OutputMirror | undefined
   private lines: Line[] = []
   private lineCount = 0
   private chars = 0
@@ -57,8 +66,9 @@ export class AttemptOutput {
   private isUrgent = false
   private isClosed = false
 
-  constructor(send: (report: Report) => boolean) {
+  constructor(send: (report: Report) => boolean, mirror?: OutputMirror) {
     this.send = send
+    this.mirror = mirror
   }
 
   write(level: LogLevel, text: string): void {
@@ -68,6 +78,7 @@ export class AttemptOutput {
     const time = wireTime(new Date(wallMs()), 'time')
     const line: Line = { lineNumber: this.lineCount, time, level: `LOG_LEVEL_${level}`, message }
     this.lines.push(line)
+    this.mirror?.write(level, message)
     const ofStep = runningStepLog.getStore()?.lines
     if (ofStep !== undefined && ofStep.push(line) > stepLinesMax) ofStep.shift()
     this.chars += message.length
@@ -83,7 +94,9 @@ export class AttemptOutput {
     if (this.isClosed) return
     const { done, total, message = '' } = given ?? {}
     const progress = cutText(formatLogValue(message), progressBytesMax)
-    this.progress = { progress, done: numberOrZero(done), total: numberOrZero(total) }
+    const counts = { done: numberOrZero(done), total: numberOrZero(total) }
+    this.progress = { progress, ...counts }
+    this.mirror?.setProgress({ message: progress, ...counts }, isUrgent)
     this.isUrgent ||= isUrgent
     this.scheduleReport()
   }

@@ -5,7 +5,7 @@
 // Reading `context.signal` counts as an access, and so does spreading the context. The SDK's own
 // handler wrappers therefore use the functions in this file.
 
-import type { AttemptOutput } from './worker-output.ts'
+import type { AttemptOutput, OutputMirror } from './worker-output.ts'
 import type { WorkerContext } from './worker-types.ts'
 
 export interface SignalWatch {
@@ -17,6 +17,8 @@ export interface SignalWatch {
   handlerEnd?: Promise<unknown>
   /** Returns the attempt's log and progress, to which a job adds its running steps. */
   openOutput?: () => AttemptOutput
+  /** In a job process, the worker times the steps, because one may block this event loop. */
+  mirror?: OutputMirror | undefined
 }
 
 /** Watches a controller's signal, which Node creates only when it is first read. */

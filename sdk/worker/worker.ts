@@ -21,6 +21,7 @@ import { elsewhere, shape } from '../base/shape.ts'
 import { createWarningEmitter, type Warning } from '../base/warnings.ts'
 import { wireDuration } from '../base/wire-values.ts'
 import {
+  type Executor,
   type Handlers,
   logFailure,
   overdueAfterMs,
@@ -51,7 +52,7 @@ const graceMsDefault = 1_000
 /** How long `stop` waits for a node to acknowledge the reports about abandoned handlers. */
 const lastReportsMsMax = 1_000
 export const leaseTtlMsDefault = 15_000
-const clientVersion = '@schedd/client 0.12.0'
+export const clientVersion = '@schedd/client 0.12.0'
 
 /**
  * Rejects unknown options. A worker that was given `queue` instead of `queues` would otherwise run
@@ -144,6 +145,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** Settles the promise that `start` returned. */
   private started: { resolve: () => void; reject: (error: Error) => void } | undefined
   private onDrained: (() => void) | undefined
+  private executor: Executor | undefined
   private idleWatch: IdleWatch | undefined
   private markStopped = (): void => {}
   private readonly stopped = new Promise<void>((resolve) => (this.markStopped = resolve))
@@ -221,6 +223,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** Describes the worker's state, for a health check. */
   get health(): WorkerHealth {
     const { running, concurrency } = this
+    const refusal = this.state === 'running' && this.executor?.refusal
+    if (refusal) return { status: refusal.status, running, concurrency, reason: refusal.reason }
     return addReason({ status: this.findStatus(), running, concurrency }, this.lastFailure)
   }
 
@@ -240,9 +244,19 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.idleWatch = watch
     const isWaiting = (): boolean => this.state === 'running' && Number.isFinite(this.welcomedMs)
     watch.add({
-      isEmpty: () => isWaiting() && this.attempts.size === 0,
+      isEmpty: () => isWaiting() && this.attempts.size === 0 && this.countFreeSlots() > 0,
       ping: () => this.stream?.caughtUp(),
     })
+  }
+
+  /** An application calls this before the start, if the pool's jobs run in processes. */
+  protected useExecutor(executor: Executor): void {
+    this.executor = executor
+    executor.onRoom = () => {
+      this.giveCredit()
+      // While the worker could ask for no task, it did not know whether its queues were empty.
+      if (this.attempts.size === 0) this.idleWatch?.restart()
+    }
   }
 
   // ---- connecting
@@ -366,12 +380,16 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private giveCredit(): void {
     // Without a stream, credits would be counted but never sent. The next welcome offers the slots.
     if (this.stream === undefined || this.keepingSlots.size >= this.concurrency) return
-    const { freeCount, lentCount } = this.slots
-    const heldCount = this.attempts.size - lentCount
+    const freeCount = this.countFreeSlots()
+    const heldCount = this.attempts.size - this.slots.lentCount
     const room = Math.min(freeCount, 2 * this.concurrency - heldCount) - this.credits
     if (this.state !== 'running' || room <= 0) return
     this.credits += room
     this.stream.write({ credit: { count: room } })
+  }
+
+  private countFreeSlots(): number {
+    return Math.min(this.slots.freeCount, this.executor?.countRoom() ?? Infinity)
   }
 
   private handleAssignment(assignment: Assignment): void {
@@ -415,7 +433,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       failed: this.onHandlerError,
       slot,
     }
-    const outcome = await attempt.run(handlers as Handlers, reporting, delayMs)
+    const outcome = await attempt.run(handlers as Handlers, reporting, delayMs, this.executor)
     this.running -= 1
     slot.leave()
     this.overlapping.delete(attempt)
@@ -461,6 +479,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.state = 'draining'
     this.stream?.write({ drain: {} })
     this.shutdown.abort(new AttemptAborted('WORKER_STOPPED'))
+    this.executor?.announceStop()
     for (const { batch } of Object.values(this.options.handlers as Handlers)) batch?.flush()
     // Assignments that were in transit arrive before `caughtUp` resolves, and are released.
     const awaitDrained = async (): Promise<void> => {
@@ -471,11 +490,16 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     if (!(await isInTime(ended, deadlineMs))) {
       for (const attempt of this.attempts.values()) attempt.abort('WORKER_STOPPED')
       if (!(await isInTime(ended, graceMs))) {
-        for (const attempt of this.attempts.values()) this.abandon(attempt)
+        await this.giveUpHandlers()
         await isInTime(ended, lastReportsMsMax)
       }
     }
     this.finish()
+  }
+
+  private async giveUpHandlers(): Promise<void> {
+    if (this.executor !== undefined) return await this.executor.close()
+    for (const attempt of this.attempts.values()) this.abandon(attempt)
   }
 
   /**

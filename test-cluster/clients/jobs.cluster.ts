@@ -16,7 +16,7 @@ import { buildGoDriver, findPythonDriver, isChosen, typescriptDriver } from './d
 type Prepare = (t: TestContext) => Promise<Omit<Program, 'language'> | undefined>
 
 const languages: Readonly<Record<string, Prepare>> = {
-  typescript: () => Promise.resolve(typescriptDriver),
+  typescript: () => Promise.resolve({ ...typescriptDriver, withProcesses: { PROCESSES: '3' } }),
   async go(t) {
     const driver = await buildGoDriver(t)
     return driver && { ...driver, isTyped: true }

@@ -11,6 +11,8 @@ export interface Program extends Omit<DriverOptions, 'lacks'> {
   readonly language: string
   /** True if the compiler refuses an input of the wrong type, so that case has to be skipped. */
   readonly isTyped?: boolean
+  /** The environment with which the driver's worker runs its jobs in processes. */
+  readonly withProcesses?: Readonly<Record<string, string>>
 }
 
 type Fields = Readonly<Record<string, unknown>>

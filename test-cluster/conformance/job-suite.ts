@@ -56,6 +56,17 @@ export async function runJobConformance(
     await t.test(`the ${producer.program.language} worker`, { concurrency: true }, (group) =>
       runWorker(group, producer, { admin, producers, start }),
     )
+    const { language, env, withProcesses } = producer.program
+    if (withProcesses === undefined) continue
+    // Only the worker differs, so the producers of the other languages would find nothing new.
+    const stage: Stage = {
+      admin,
+      producers: [producer],
+      start: (program) => start({ ...program, env: { ...env, ...withProcesses } }),
+    }
+    await t.test(`the ${language} worker with processes`, { concurrency: true }, (group) =>
+      runWorker(group, producer, stage),
+    )
   }
 }
 

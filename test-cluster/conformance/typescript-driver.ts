@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import {
   type AttemptAborted,
   type CallOptions,
+  isJobProcess,
   JobFailed,
   NonRetryableError,
   RetryAfter,
@@ -228,6 +229,7 @@ if (process.env['BAD_DAY'] !== undefined) {
   await (await import('./typescript-bad-days.ts')).runBadDay(process.env['BAD_DAY'])
   process.exit(0)
 }
-if ((await serve()) === 'ended') process.exit(0)
+if (!isJobProcess() && (await serve()) === 'ended') process.exit(0)
+const processes = process.env['PROCESSES']
 // The process has to end by itself when the worker has stopped, as a user's program would.
-await app.work()
+await app.work(processes === undefined ? {} : { processes: Number(processes) })

@@ -19,7 +19,7 @@ const inDocs = (folder: string, ...names: string[]): string[] =>
  * expect an empty cluster. Every other page gets a cluster of its own.
  */
 const sharing = [
-  inDocs('guides', 'from-bullmq', 'migrate', 'testing'),
+  inDocs('guides', 'from-bullmq', 'migrate', 'testing', 'node-processes'),
   inDocs('guides', 'resource-files', 'brokers', 'commands'),
   inDocs('guides', 'jobs', 'workers', 'deploys'),
   inDocs('guides', 'tasks', 'groups', 'schedules'),

@@ -13,6 +13,7 @@ import { countingMutants } from './counting-mutants.ts'
 import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
+import { jobProcessMutants } from './job-process-mutants.ts'
 import { leaseMutants } from './lease-mutants.ts'
 import { limitMutants } from './limit-mutants.ts'
 import { machineCommandMutants } from './machine-command-mutants.ts'
@@ -52,6 +53,7 @@ export const mutants: readonly Mutant[] = [
   ...creationIndexMutants,
   ...deliveryMutants,
   ...groupMutants,
+  ...jobProcessMutants,
   ...leaseMutants,
   ...limitMutants,
   ...machineCommandMutants,

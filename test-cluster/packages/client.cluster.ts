@@ -53,10 +53,12 @@ async function assertSmallAndComplete(application: Application): Promise<void> {
   }
 }
 
+/** With an argument, it runs its job in a process. */
 const jobProgram = `
-const greet = job('greet', { run: (name) => 'hello ' + name })
+const greet = job('greet', { run: (name) => (isJobProcess() ? 'hi ' : 'hello ') + name })
 async function main() {
-  const worker = await application({ name: 'bundled', jobs: [greet] }).start()
+  const options = process.argv[2] ? { processes: 1, entry: process.argv[1] } : {}
+  const worker = await application({ name: 'bundled', jobs: [greet] }).start(options)
   console.log(await (await greet.enqueue('Ada')).result())
   await worker.stop()
 }
@@ -64,7 +66,7 @@ main()`
 
 /** Deletes the application's packages, because a bundle must not need them. */
 async function assertBundlesRun(application: Application, endpoint: string): Promise<void> {
-  const names = '{ application, job }'
+  const names = '{ application, isJobProcess, job }'
   application.write('main.mjs', `import ${names} from '@schedd/client'${jobProgram}`)
   application.write('main.cjs', `const ${names} = require('@schedd/client')${jobProgram}`)
   const guide = readFileSync(join(root, 'docs/guides/install.md'), 'utf8')
@@ -77,10 +79,17 @@ async function assertBundlesRun(application: Application, endpoint: string): Pro
   for (const one of bundles) {
     await build({ ...one, absWorkingDir: application.folder, bundle: true, platform: 'node' })
   }
-  rmSync(join(application.folder, 'node_modules'), { recursive: true })
   const env = { SCHEDD_ENDPOINTS: endpoint }
+  const assertRunsInProcess = async (file: string, more = {}): Promise<void> => {
+    const output = await application.run(['node', file, 'processes'], { env, ...more })
+    assert.equal(output, 'hi Ada\n', file)
+  }
+  await assertRunsInProcess('main.mjs')
+  await assertRunsInProcess('main.cjs', { node: 20 })
+  rmSync(join(application.folder, 'node_modules'), { recursive: true })
   for (const { outfile } of bundles) {
     assert.equal(await application.run(['node', outfile], { env }), 'hello Ada\n', outfile)
+    await assertRunsInProcess(outfile)
   }
 }
 
@@ -172,7 +181,7 @@ test("an application installs the client's tarball", withBuild, async (t) => {
     assert.equal(await application.run(['node', '-e', script], { node: 22 }), 'true\n')
   })
 
-  await t.test('it runs from a bundle, without its package', () =>
+  await t.test('it runs from a bundle, without its package, and also in job processes', () =>
     assertBundlesRun(application, endpoint),
   )
   await cluster.killAll()

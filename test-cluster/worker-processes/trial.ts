@@ -38,7 +38,7 @@ export class Trial {
     this.program = program
     this.node = cluster.nodes[0] as ClusterNode
     this.client = clientFor(t, cluster, { namespace: this.namespace, deadlineMs: 120_000 })
-    for (const name of ['hold', 'began']) writeFileSync(join(this.#folder, name), '')
+    for (const name of ['hold', 'began']) this.write(name, '')
     // The commands of a killed worker live on until they are released.
     t.after(() => this.release())
   }
@@ -78,12 +78,24 @@ export class Trial {
 
   /** Lists a task's id once for each time that its handler was called. */
   get begun(): string[] {
-    return readFileSync(join(this.#folder, 'began'), 'utf8').split('\n').slice(0, -1)
+    return this.readLines('began')
+  }
+
+  readLines(file: string): string[] {
+    return readFileSync(join(this.#folder, file), 'utf8').split('\n').slice(0, -1)
+  }
+
+  write(file: string, text: string): void {
+    writeFileSync(join(this.#folder, file), text)
+  }
+
+  remove(file: string): void {
+    rmSync(join(this.#folder, file), { force: true })
   }
 
   /** Lets the jobs end that run while the file `hold` exists. */
   release(): void {
-    rmSync(join(this.#folder, 'hold'), { force: true })
+    this.remove('hold')
   }
 
   /** Waits for a condition. A failure shows the workers' log. */
