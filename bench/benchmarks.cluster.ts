@@ -22,7 +22,7 @@ import { Lab } from './lab.ts'
 import { failover } from './scenarios/failover.ts'
 
 /** One scene is enough to check how Python's slow workers are driven. `growth` is too heavy. */
-const leftOut = ['python-enqueue', 'python-backlog', 'growth', failover.name]
+const leftOut = ['processes-4', 'python-enqueue', 'python-backlog', 'growth', failover.name]
 const onSharedNode = scenarios.filter(
   ({ name }) => !leftOut.includes(name) && !name.startsWith('aged-'),
 )

@@ -2,7 +2,7 @@
 
 import type { CostMeter } from '../cost-meter.ts'
 
-export type Language = 'Node' | 'Python'
+export type Language = 'Node' | 'Node in processes' | 'Python'
 
 /** A caller either only enqueues a job, or also awaits its result. */
 export type Call = 'enqueue' | 'result'
@@ -18,10 +18,12 @@ export interface JobQueue {
   /** Makes one call after the other for `durationMs`, and at least one. Returns their number. */
   loop(call: Call, durationMs: number): Promise<number>
   enqueueMany(count: number): Promise<void>
-  /** Starts the queue's only worker. In Python, each slot is a process. */
+  /** Starts the queue's only worker. Except in plain Node, each slot is a process. */
   startWorker(slots: number): Promise<void>
   /** Waits for the running jobs. It does nothing if no worker runs. */
   stopWorker(): Promise<void>
+  /** Returns the CPU time of the worker and its children, if they do nothing else. */
+  readWorkerCpuMs?(): number
   countRuns(): number
   listRuns(): readonly JobRun[]
   close(): Promise<void>

@@ -32,6 +32,8 @@ export const scenes: readonly Scene[] = [
   { name: 'backlog-1', language: 'Node', load: 'backlog', slots: 1 },
   tenSlots,
   { name: 'backlog-100', language: 'Node', load: 'backlog', slots: 100 },
+  { name: 'processes-1', language: 'Node in processes', load: 'backlog', slots: 1 },
+  { name: 'processes-4', language: 'Node in processes', load: 'backlog', slots: 4 },
   { name: 'python-enqueue', language: 'Python', load: 'enqueue', slots: 4 },
   { name: 'python-backlog', language: 'Python', load: 'backlog', slots: 4 },
   { name: 'python-result', language: 'Python', load: 'result', slots: 4 },
@@ -109,16 +111,29 @@ async function warmUpBacklog(system: JobSystem, scene: Scene, durationMs: number
 function drainBacklog(system: JobSystem, scene: Scene, count: number): Promise<ScenarioResult> {
   return runChecked(system, scene, async (queue) => {
     await queue.enqueueMany(count)
+    let workerCpuUs: number | undefined
     const phase = await measurePhase(system, async () => {
       await queue.startWorker(scene.slots)
+      workerCpuUs = await measureWorkerCpu(queue, count)
       await waitForRuns(queue, count)
       return count
     })
     // The first tenth is not timed, because some of the worker's processes may still be starting.
     const timed = queue.listRuns().slice(Math.floor(count / 10))
     const spanMs = (timed.at(-1)?.atMs ?? 0) - (timed[0]?.atMs ?? 0)
-    return { ...phase, perSecond: ((timed.length - 1) * 1_000) / spanMs, warmUpCount: 0 }
+    const perSecond = ((timed.length - 1) * 1_000) / spanMs
+    return { ...phase, perSecond, workerCpuUs, warmUpCount: 0 }
   })
+}
+
+/** Returns the worker's CPU time for each job of a backlog, leaving out the first tenth. */
+async function measureWorkerCpu(queue: JobQueue, count: number): Promise<number | undefined> {
+  if (queue.readWorkerCpuMs === undefined) return undefined
+  await waitForRuns(queue, count / 10)
+  const [fromMs, fromCount] = [queue.readWorkerCpuMs(), queue.countRuns()]
+  await waitForRuns(queue, count)
+  if (fromCount >= count) return undefined
+  return ((queue.readWorkerCpuMs() - fromMs) * 1_000) / (count - fromCount)
 }
 
 interface Phase {
@@ -126,6 +141,7 @@ interface Phase {
   readonly perSecond: number
   readonly costs: Costs
   readonly delayedSyncs: number
+  readonly workerCpuUs?: number | undefined
 }
 
 /** Measures `work`, which returns its number of jobs. */
@@ -152,7 +168,7 @@ async function runChecked(
     await Promise.allSettled([loading])
     await queue.stopWorker()
     const phase = await loading
-    const { count, warmUpCount, perSecond, costs, delayedSyncs } = phase
+    const { count, warmUpCount, perSecond, costs, delayedSyncs, workerCpuUs } = phase
     const seen = new IdBitmap('', warmUpCount + count)
     for (const { number } of queue.listRuns()) seen.mark(`${number}`)
     const exactness = seen.exactness()
@@ -163,6 +179,8 @@ async function runChecked(
       faults.push(`only ${delayedSyncs} syncs were delayed for ${count} calls`)
     }
     const figures = [{ name: 'rate', value: perSecond, unit: 'jobs/s' }]
+    if (workerCpuUs !== undefined)
+      figures.push({ name: 'worker', value: workerCpuUs, unit: 'µs/job' })
     if (!Number.isNaN(delayedSyncs)) {
       figures.push({ name: 'delayed', value: delayedSyncs / count, unit: 'syncs/job' })
     }

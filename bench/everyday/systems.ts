@@ -10,16 +10,20 @@ import { installPeerPackages, installPythonPackages } from '../peers/peer-packag
 import { startTunedPostgres } from '../peers/postgresql.ts'
 import type { JobSystem } from './job-queue.ts'
 import { connectBullMq, connectGraphile, connectSchedd } from './node-libraries.ts'
-import { openNodeQueue } from './node-queue.ts'
+import { type Handler, openNodeQueue } from './node-queue.ts'
+import { openProcessQueue } from './process-queue.ts'
 import { openPythonQueue } from './python-queue.ts'
 
 export function wrapLab(lab: Lab): JobSystem {
   const urls = lab.cluster.nodes.map(({ admin }) => `http://${admin}`)
   return {
-    openQueue: (language, name) =>
-      language === 'Python'
-        ? openPythonQueue('schedd', urls, name)
-        : openNodeQueue((run) => connectSchedd(lab.cluster.endpoints, name, run)),
+    openQueue(language, name) {
+      if (language === 'Python') return openPythonQueue('schedd', urls, name)
+      const { endpoints } = lab.cluster
+      const connect = (run: Handler) => connectSchedd(endpoints, name, run)
+      if (language === 'Node') return openNodeQueue(connect)
+      return openProcessQueue(connect, { library: 'schedd', address: endpoints.join(), name })
+    },
     startMeter: () => lab.startMeter(),
     quiet: () => lab.quiet(),
     close: () => lab.close(),
@@ -31,8 +35,10 @@ export async function startRedisPeers(): Promise<JobSystem> {
   await installPeerPackages()
   const server = await startRedis()
   return wrapServers([server], async (language, name) => {
-    if (language === 'Node')
-      return await openNodeQueue((run) => connectBullMq(server.port, name, run))
+    const connect = (run: Handler) => connectBullMq(server.port, name, run)
+    if (language === 'Node') return await openNodeQueue(connect)
+    if (language === 'Node in processes')
+      return await openProcessQueue(connect, { library: 'bullmq', address: `${server.port}`, name })
     await installPythonPackages()
     return await openPythonQueue('celery', [`redis://127.0.0.1:${server.port}`], name)
   })
