@@ -125,7 +125,7 @@ export async function rehearseRestore(
   options: ClusterRestoreOptions,
   { file, scratch }: { readonly file: string; readonly scratch: string },
 ): Promise<void> {
-  const { outdated, loss } = await restoreData(out, options, readRecoveryFile(file), {
+  const { outdated, loss, isPostdated } = await restoreData(out, options, readRecoveryFile(file), {
     machine: new MachineFiles(scratch),
     dataDirectory: join(scratch, 'data'),
     place: buildFirstLocation(options, '127.0.0.1'),
@@ -135,6 +135,8 @@ export async function rehearseRestore(
     if (loss === undefined) return
     const advice =
       'check "schedctl cluster health" and the clocks; if the cluster is lost, give --stopped-at'
+    // An archive may lag for good reasons: the cluster has stopped, or this is a nightly copy.
+    if (!isPostdated) return out.note(`warning: ${loss}; ${advice}`)
     throw new UsageError('a restore may lose more than the backups promise', loss, advice)
   }
   const remedy =
@@ -171,6 +173,7 @@ async function restoreData(
   readonly settings: Settings
   readonly outdated: string | undefined
   readonly loss: string | undefined
+  readonly isPostdated: boolean
 }> {
   const asked = parseRestoreOptions(options, options.backupId)
   const identities = listIdentities(recovery, options)
@@ -217,7 +220,7 @@ async function restoreData(
   })
   const promisesAll = wantsNewest && !asked.ignoresArchive
   const loss = promisesAll ? explainExcessLoss(saved, point, aliveMs) : undefined
-  return { settings, outdated, loss }
+  return { settings, outdated, loss, isPostdated: point.isPostdated }
 }
 
 function buildSettings(

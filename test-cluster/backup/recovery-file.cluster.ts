@@ -196,7 +196,11 @@ test('an outdated file is a problem, and fails the drill', async (t) => {
   const hook = join(import.meta.dirname, '../rig/clock-file-hook.ts')
   const main = join(import.meta.dirname, '../../cli/main.ts')
   const drill = [`--import=${hook}`, main, 'restore', current, '--dry-run']
-  await assert.rejects(promisify(execFile)(process.execPath, drill, { env }), /would lose changes/)
+  const runDrill = () => promisify(execFile)(process.execPath, drill, { env })
+  assert.match((await runDrill()).stderr, /warning: .* would lose changes/)
+  // To one whose clock is a day behind, the backups seem to be from the future.
+  fs.writeFileSync(offsetFile, String(-86_400_000))
+  await assert.rejects(runDrill(), /end in the future/)
   const rootKey = fs.readFileSync(join(a.etc, 'root.key'), 'utf8').trim()
   replaceIn(current, rootKey, `${rootKey}0`)
   await assert.rejects(a.run(`restore ${current} --dry-run`), /another access.rootKeyFile/)
