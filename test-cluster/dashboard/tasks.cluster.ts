@@ -7,7 +7,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Locator } from 'playwright-core'
-import { application, job, RetryAfter, Snooze } from '#sdk'
+import { application, job, NonRetryableError, RetryAfter, Snooze } from '#sdk'
 import { startReceiver } from '../receiver/receiver.ts'
 import { press } from './forms.ts'
 import {
@@ -156,10 +156,15 @@ test('an operator finds a job that waits for a signal, and answers it', async (t
   if (shown === undefined) return
   const { client, page, namespace } = shown
   const review = job('review', {
-    run: (name: string, { step }) => step.waitFor(name, { timeout: '3d' }),
+    async run(name: string, { step }) {
+      const answer = await step.waitFor(name, { timeout: name === 'late' ? 0 : '3d' })
+      if (answer === undefined) throw new NonRetryableError('nobody has answered')
+      return answer
+    },
   })
   await using _worker = await application({ name: 'shop', jobs: [review], client }).start({
     log() {},
+    onHandlerError() {},
   })
   for (const name of ['approval', 'callback']) {
     await review.enqueue(name, { id: `${name}-1` })
@@ -177,6 +182,20 @@ test('an operator finds a job that waits for a signal, and answers it', async (t
   await page.getByRole('button', { name: 'Send', exact: true }).click()
   await page.getByText('Signal delivered.').waitFor()
   assert.deepEqual(await review.handle('approval-1').result(), { by: 'ada' })
+
+  const late = await review.enqueue('late', { id: 'late-1' })
+  await client.waitTask(late.id)
+  await page.goto(`/#/${namespace}/tasks/late-1`)
+  await page.getByText('unless the signal is sent first').waitFor()
+  await page.getByRole('button', { name: 'Send signal' }).click()
+  await page.getByLabel('Value as JSON').fill('"yes"')
+  await page.getByRole('button', { name: 'Send', exact: true }).click()
+  await page.getByText('Signal stored. Retry the task').waitFor()
+  await page.getByText('and a redrive delivers it').waitFor()
+  await saveScreenshots(page, 'late-signal')
+  await page.getByRole('button', { name: 'Retry', exact: true }).click()
+  await page.getByText('Succeeded').first().waitFor()
+  assert.equal(await late.result(), 'yes')
 })
 
 test('a dead letter that succeeded too late is marked, and a retry asks first', async (t) => {
