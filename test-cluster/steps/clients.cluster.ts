@@ -24,6 +24,7 @@ import { goFor } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { pythonEnv, pythonFor } from '../servers/python.ts'
 import { withFolderLock } from '../servers/tool-cache.ts'
+import { LateAnswers } from './late-answers.ts'
 import { type PassEvent, StepLedger } from './ledger.ts'
 import { Operator, type Pace, type Stage } from './operator.ts'
 import { type TimedEvent, TimedScenes } from './timed-scenes.ts'
@@ -141,7 +142,8 @@ async function playTimed(t: TestContext, cluster: ProcessCluster, game: Game): P
 }
 
 async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promise<void> {
-  const { operator, ledger, violations, startWorker } = await setUp(t, cluster, game, 'random')
+  const { violations, startWorker, ...table } = await setUp(t, cluster, game, 'random')
+  const { operator, ledger } = table
   const steady = startWorker(longLeaseSeconds)
   await operator.enqueueRoots(rootCount)
   await operator.debounce()
@@ -150,6 +152,7 @@ async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promis
   try {
     await operator.heal()
     await operator.outwaitBackoff()
+    await new LateAnswers(table).play()
     steady.kill('SIGTERM')
     await once(steady, 'close')
   } finally {

@@ -142,6 +142,23 @@ export class StepLedger {
     }
   }
 
+  /** Expects the job's later passes to get this signal, where earlier ones saw a timeout. */
+  replaceTimeout(jobKey: string, name: string, text: string): void {
+    const { answers, received, delivered } = this.confirmed
+    const wait = `${jobKey} ${name}`
+    answers.delete(wait)
+    received.delete(wait)
+    delivered.set(wait, text)
+  }
+
+  /** Lists the different outcomes that a job's race has had in all its redrives. */
+  listChoices(jobKey: string, name: string): string[] {
+    const isOfRace = (id: string): boolean =>
+      id.startsWith(`${jobKey} `) && id.endsWith(` chose ${name}`)
+    const choices = [...this.confirmed.answers].filter(([id]) => isOfRace(id))
+    return [...new Set(choices.map(([, { text }]) => text))]
+  }
+
   /** Counts how often the step's function has begun. */
   countWork(path: string, name: string): number {
     return this.#workCounts.get(`${path} ${name}`) ?? 0

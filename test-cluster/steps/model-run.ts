@@ -3,6 +3,7 @@
 
 import { createPrng, type Prng } from '#base/prng'
 import type { Scene } from '../sim/scene.ts'
+import { LateAnswers } from './late-answers.ts'
 import { StepLedger } from './ledger.ts'
 import { ModelWorker } from './model-worker.ts'
 import { ignoreRefusal, Operator, type Pace } from './operator.ts'
@@ -69,6 +70,13 @@ export class ModelRun {
     for (const worker of this.#workers) if (worker.version <= 0) worker.stop()
     await this.#operator.outwaitBackoff()
     await this.#deployBetweenSteps()
+    const table = {
+      stage: this.#scene,
+      prng: this.#prng,
+      operator: this.#operator,
+      ledger: this.#ledger,
+    }
+    await new LateAnswers(table).play(this.#faults.failover)
   }
 
   /** Random deploys can all miss this moment, since most jobs are waiting at any time. */

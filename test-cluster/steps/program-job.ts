@@ -116,6 +116,7 @@ export class ProgramRun {
         const schema = unchecked<{ by: string }>()
         const answer = await step.waitFor(name, { timeout: one.ms, schema })
         this.#report('got', name, answer?.by ?? '')
+        if (one.isRequired && answer === undefined) throw new NonRetryableError('unanswered')
         return value
       }
       case 'call':

@@ -53,6 +53,11 @@ class Pass:
         event = {**job, **attempt, "type": kind, "name": name, "text": text}
         os.write(1, f"{json.dumps(event)}\n".encode())
 
+    def receive(self, one: Json, approval: "Approval | None") -> None:
+        self.report("got", one["name"], approval.by if approval else "")
+        if approval is None and one.get("isRequired"):
+            raise NonRetryableError("unanswered")
+
     @contextlib.contextmanager
     def reporting_end(self, kind: str, name: str = "") -> Iterator[None]:
         """Reports a result or an Exception, but not that the job is suspended or cancelled."""
@@ -119,7 +124,7 @@ class BlockingPass(Pass):
             step.sleep(name, f"{one['ms']}ms")
         elif kind == "signal":
             approval = step.wait_for(name, Approval, timeout=f"{one['ms']}ms")
-            self.report("got", name, approval.by if approval else "")
+            self.receive(one, approval)
         elif kind == "call":
             return step.call(name, self.prepare(one, value))
         elif kind == "enqueue":
@@ -196,7 +201,7 @@ class AsyncPass(Pass):
             await step.asleep(name, f"{one['ms']}ms")
         elif kind == "signal":
             approval = await step.await_for(name, Approval, timeout=f"{one['ms']}ms")
-            self.report("got", name, approval.by if approval else "")
+            self.receive(one, approval)
         elif kind == "call":
             return await step.acall(name, self.prepare(one, value))
         elif kind == "enqueue":

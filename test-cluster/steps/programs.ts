@@ -24,8 +24,8 @@ export type Instruction = { readonly name: string } & (
   | { readonly type: 'broken' | 'unstorable' }
   | { readonly type: 'doomed'; readonly doom: Doom }
   | { readonly type: 'sleep'; readonly ms: number }
-  /** Waits for the signal of its name, with a timeout of `ms`. */
-  | { readonly type: 'signal'; readonly ms: number }
+  /** Waits `ms` for the signal of its name. If that is required and does not come, it throws. */
+  | { readonly type: 'signal'; readonly ms: number; readonly isRequired?: boolean }
   | { readonly type: 'call' | 'enqueue'; readonly program: Program }
   | {
       readonly type: 'parallel'

@@ -36,6 +36,7 @@ type instruction struct {
 	Tool         int             `json:"tool,omitempty"`
 	StartMs      int             `json:"startMs,omitempty"`
 	Stalls       bool            `json:"stalls,omitempty"`
+	IsRequired   bool            `json:"isRequired,omitempty"`
 	Program      []instruction   `json:"program,omitempty"`
 	Body         []instruction   `json:"body,omitempty"`
 	Fallback     []instruction   `json:"fallback,omitempty"`
@@ -121,6 +122,9 @@ func (p pass) execute(ctx context.Context, one instruction, value string) (strin
 		}
 		if err == nil {
 			p.report("got", one.Name, answer.By)
+		}
+		if err == nil && !arrived && one.IsRequired {
+			err = schedd.Permanent(errors.New("unanswered"))
 		}
 		return value, err
 	case one.Type == "call" || one.Doom == "child" || one.Doom == "misuse":
