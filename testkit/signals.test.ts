@@ -99,7 +99,11 @@ test('of the newest waits, the summary and the test kit use the one that ends fi
   const render = job('render', {
     async run(_: void, { step }) {
       await Promise.race([step.waitFor('loser', { timeout: '30m' }), step.sleep('winner', '1m')])
-      const timeouts = { paused: '2d', done: '1h', withdrawn: '30d' } as const
+      const timeouts = {
+        paused: '2d',
+        done: new Date(startMs + 61 * 60_000),
+        withdrawn: '30d',
+      } as const
       const waits = Object.entries(timeouts).map(([name, timeout]) =>
         step.waitFor(name, { timeout }),
       )

@@ -143,8 +143,17 @@ export class StepRunner implements Steps {
           'signals need a cluster of 0.11.0 or later, after "schedctl cluster finalize"',
         )
       }
-      const timeoutMs = Math.max(0, parseDurationOption(options.timeout, 'timeout'))
-      await this.#store.save({ name, signalTimeout: wireDuration(timeoutMs, 'timeout') })
+      const { timeout } = options
+      const time =
+        timeout instanceof Date
+          ? { signalUntil: wireTime(timeout, 'timeout') }
+          : {
+              signalTimeout: wireDuration(
+                Math.max(0, parseDurationOption(timeout, 'timeout')),
+                'timeout',
+              ),
+            }
+      await this.#store.save({ name, ...time })
       return unsettled
     })
   }

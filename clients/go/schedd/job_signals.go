@@ -19,6 +19,19 @@ import (
 // each name only once, and a value that does not fit Value makes it a dead letter.
 func WaitFor[Value any](ctx context.Context, job *Job, name string, timeout time.Duration) (value Value, arrived bool, err error) {
 	timeout = max(timeout, 0)
+	return waitForSignal[Value](ctx, job, name, object{"signalTimeout": &timeout})
+}
+
+// WaitForUntil is like [WaitFor], but times out at the given time. It needs a cluster of 0.12.0.
+func WaitForUntil[Value any](ctx context.Context, job *Job, name string, until time.Time) (value Value, arrived bool, err error) {
+	if until.IsZero() {
+		// The zero time would be left out of the request. Like any other past time, it times out at once.
+		return WaitFor[Value](ctx, job, name, 0)
+	}
+	return waitForSignal[Value](ctx, job, name, object{"signalUntil": until})
+}
+
+func waitForSignal[Value any](ctx context.Context, job *Job, name string, timeout object) (value Value, arrived bool, err error) {
 	err = job.takeStep(ctx, name, StepKindSignal, func(_ *ticket, name string, stored JobStep) (err error) {
 		if stored.State == StepStateCompleted {
 			// A wait that has timed out is stored without a result.
@@ -30,7 +43,7 @@ func WaitFor[Value any](ctx context.Context, job *Job, name string, timeout time
 		if !job.steps.acceptsSignals {
 			return errors.New(`signals need a cluster of 0.11.0 or later, after "schedctl cluster finalize"`)
 		}
-		return cmp.Or(job.saveStep(name, object{"signalTimeout": &timeout}), ErrSuspended)
+		return cmp.Or(job.saveStep(name, timeout), ErrSuspended)
 	})
 	return value, arrived && err == nil, err
 }

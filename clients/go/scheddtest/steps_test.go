@@ -68,13 +68,14 @@ func TestSignals(t *testing.T) {
 	}
 	cluster, app := scheddtest.Start(t, "--attempt-wait", "1m"), &schedd.Application{Name: "reviews"}
 	ctx, review := t.Context(), schedd.Define[none, string]("review")
+	deadline := cluster.Now().Add(3 * day)
 	review.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (string, error) {
-		// The second round is a mistake, which only a timeout leads to.
-		for {
-			if answer, arrived, err := schedd.WaitFor[approval](ctx, job, "approval", 3*day); arrived || err != nil {
-				return answer.By, err
-			}
+		if answer, arrived, err := schedd.WaitForUntil[approval](ctx, job, "approval", deadline); arrived || err != nil {
+			return answer.By, err
 		}
+		// The second round is a mistake, which only a timeout leads to.
+		_, _, err := schedd.WaitFor[approval](ctx, job, "approval", day)
+		return "", err
 	})
 	cluster.Work(app)
 	approved, ignored := must(review.Enqueue(ctx, app.Client, none{})), must(review.Enqueue(ctx, app.Client, none{}))
@@ -84,6 +85,7 @@ func TestSignals(t *testing.T) {
 	expect(t, must(approved.Signal(ctx, "approval", approval{"bob"})) == schedd.SignalOutcomeRepeated, "true")
 	catchUp(t, cluster, func() bool { return must(app.Client.Tasks.Get(ctx, ignored.ID)).Snoozed })
 	cluster.AdvanceToTimeout(ignored.ID)
+	expect(t, cluster.Now().Equal(deadline), "true")
 	expect(t, must(approved.Result(ctx)), "ada")
 	expectError(t, errorOf(ignored.Result(ctx)), "a signal needs a name of its own")
 }

@@ -60,10 +60,13 @@ class ChainsTest(unittest.TestCase):
         self.assertEqual(handle.result(WAIT), ".py 14")
 
     def test_a_signal_keeps_its_type_and_a_test_can_skip_to_its_timeout(self) -> None:
+        deadline = self.cluster.now + timedelta(days=3)
+
         @self.app.job
         def review() -> str:
+            step.sleep("yield", 0)
             # The second round is a mistake, which only a timeout leads to.
-            while (upload := step.wait_for("upload", Upload, timeout="3d")) is None:
+            while (upload := step.wait_for("upload", Upload, timeout=deadline)) is None:
                 pass
             return upload.file.suffix
 
@@ -75,6 +78,7 @@ class ChainsTest(unittest.TestCase):
         self.assertEqual(answered.signal("upload", Upload(Path(__file__))), "DELIVERED")
         self.assertEqual(answered.signal("upload", {"file": ["other"]}), "REPEATED")
         self.cluster.advance_to_timeout(ignored.id)
+        self.assertEqual(self.cluster.now, deadline)
         self.assertEqual(answered.result(WAIT), ".py")
         self.assertEqual(ignored.signal("upload"), "TOO_LATE")
         with self.assertRaisesRegex(JobFailed, "a signal needs a name of its own"):

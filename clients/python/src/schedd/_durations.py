@@ -1,12 +1,14 @@
 """Parses durations in the syntax of `schedctl`, such as "90s" or "1d12h"."""
 
 import re
-from datetime import timedelta
-from typing import Union
+from datetime import datetime, timedelta
+from typing import Literal, Union
 
 from schedd._errors import invalid_argument
 
 Duration = Union[timedelta, str]
+WaitEnd = Union[Duration, datetime, Literal[0]]
+"""When a sleep or a wait for a signal ends: after a duration, at a time, or at once."""
 
 _PART = r"(\d+(?:\.\d+)?)\s*([a-z]+)[\s,]*"
 # Months and years are left out: they have no fixed length.

@@ -15,12 +15,11 @@ belongs inside a step. Async jobs use the functions that begin with `a`.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from datetime import datetime
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar, Union, cast, overload
+from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from schedd._async.handles import AsyncHandle
-from schedd._durations import Duration
+from schedd._durations import WaitEnd
 from schedd._jobs.calls import Receipt
 from schedd._jobs.producer import JobCall
 from schedd._steps.errors import InvalidStep
@@ -74,37 +73,38 @@ async def arun(
     return cast(R, await steps.atake(name, "RUN", act))
 
 
-def sleep(name: str, until: Union[Duration, datetime]) -> None:
+def sleep(name: str, until: WaitEnd) -> None:
     """Waits for a duration or until a time. The job holds no worker's slot meanwhile."""
     steps = _find_runner(name)
     steps.take(name, "SLEEP", partial(steps.plans.sleep, until))
 
 
-async def asleep(name: str, until: Union[Duration, datetime]) -> None:
+async def asleep(name: str, until: WaitEnd) -> None:
     """The asyncio version of `sleep`."""
     steps = _find_runner(name)
     await steps.atake(name, "SLEEP", partial(steps.plans.sleep, until))
 
 
 @overload
-def wait_for(name: str, value_type: type[R], *, timeout: Duration) -> R | None: ...
+def wait_for(name: str, value_type: type[R], *, timeout: WaitEnd) -> R | None: ...
 @overload
-def wait_for(name: str, value_type: object = ..., *, timeout: Duration) -> Any: ...
-def wait_for(name: str, value_type: object = Any, *, timeout: Duration) -> Any:
+def wait_for(name: str, value_type: object = ..., *, timeout: WaitEnd) -> Any: ...
+def wait_for(name: str, value_type: object = Any, *, timeout: WaitEnd) -> Any:
     """Returns the value of `handle.signal(name, value)`, or None after the timeout.
 
-    The signal may come first. The job holds no worker's slot meanwhile, and can wait for each name
-    only once. A value that does not fit `value_type` makes the job a dead letter.
+    The timeout is a duration or a time. The signal may come first. The job holds no worker's slot
+    meanwhile, and can wait for each name only once. A value that does not fit `value_type` makes
+    the job a dead letter.
     """
     steps = _find_runner(name)
     return steps.take(name, "SIGNAL", partial(steps.plans.wait_for, value_type, timeout))
 
 
 @overload
-async def await_for(name: str, value_type: type[R], *, timeout: Duration) -> R | None: ...
+async def await_for(name: str, value_type: type[R], *, timeout: WaitEnd) -> R | None: ...
 @overload
-async def await_for(name: str, value_type: object = ..., *, timeout: Duration) -> Any: ...
-async def await_for(name: str, value_type: object = Any, *, timeout: Duration) -> Any:
+async def await_for(name: str, value_type: object = ..., *, timeout: WaitEnd) -> Any: ...
+async def await_for(name: str, value_type: object = Any, *, timeout: WaitEnd) -> Any:
     """The asyncio version of `wait_for`."""
     steps = _find_runner(name)
     return await steps.atake(name, "SIGNAL", partial(steps.plans.wait_for, value_type, timeout))

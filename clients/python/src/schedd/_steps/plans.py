@@ -7,11 +7,11 @@ import hashlib
 import re
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from typing import Any, Optional, Union
+from typing import Any, Optional
 
 from schedd._batch import encode_new_task
 from schedd._clock import monotonic
-from schedd._durations import Duration, parse_duration
+from schedd._durations import WaitEnd, parse_duration
 from schedd._errors import SchedulerError
 from schedd._jobs.annotations import resolve_annotations
 from schedd._jobs.codecs import Codec, TypeMismatch, build_codec
@@ -116,21 +116,15 @@ class StepPlans:
             self._task._stop.raise_if_set()
         return (yield from _save_result(name, codec, value, report))
 
-    def sleep(
-        self, until: Union[Duration, datetime], ticket: Ticket, name: str, stored: Optional[JobStep]
-    ) -> Plan:
+    def sleep(self, until: WaitEnd, ticket: Ticket, name: str, stored: Optional[JobStep]) -> Plan:
         if stored is not None:
             return
-        if isinstance(until, datetime):
-            time = {"sleepUntil": encode(datetime, until, "until")}
-        else:
-            span = max(until, timedelta()) if isinstance(until, timedelta) else until
-            time = {"sleep": encode(timedelta, parse_duration(span, "until"), "until")}
-        yield Request("saveStep", {"name": name, **time})
+        field = "sleepUntil" if isinstance(until, datetime) else "sleep"
+        yield Request("saveStep", {"name": name, field: _encode_wait_end(until, "until")})
         raise StepPending
 
     def wait_for(
-        self, hint: object, timeout: Duration, ticket: Ticket, name: str, stored: Optional[JobStep]
+        self, hint: object, timeout: WaitEnd, ticket: Ticket, name: str, stored: Optional[JobStep]
     ) -> Plan:
         codec = _build_step_codec(name, hint)
         if stored is not None:
@@ -139,9 +133,8 @@ class StepPlans:
         if not self._task._assignment.accepts_signal_waits:
             when = 'after "schedctl cluster finalize"'
             raise RuntimeError(f"signals need a cluster of 0.11.0 or later, {when}")
-        span = max(timeout, timedelta()) if isinstance(timeout, timedelta) else timeout
-        encoded = encode(timedelta, parse_duration(span, "timeout"), "timeout")
-        yield Request("saveStep", {"name": name, "signalTimeout": encoded})
+        field = "signalUntil" if isinstance(timeout, datetime) else "signalTimeout"
+        yield Request("saveStep", {"name": name, field: _encode_wait_end(timeout, "timeout")})
         raise StepPending
 
     def call(
@@ -271,6 +264,14 @@ def _build_result_codec(name: str, function: Callable[..., object]) -> Codec:
     with contextlib.suppress(TypeError):
         hint = resolve_annotations(function).get("return", Any)
     return _build_step_codec(name, hint)
+
+
+def _encode_wait_end(end: WaitEnd, field: str) -> object:
+    if isinstance(end, datetime):
+        return encode(datetime, end, field)
+    # Other bare numbers are refused for their missing unit, but zero is the same in every unit.
+    span = timedelta() if end == 0 else parse_duration(end, field)
+    return encode(timedelta, max(span, timedelta()), field)
 
 
 def _build_step_codec(name: str, hint: object) -> Codec:

@@ -12,7 +12,8 @@ def save_step(record: Record, fields: Json) -> None:
     if fields.get("uncaught"):
         return
     name, failure = fields["name"], fields.get("failure")
-    kind = "STEP_KIND_SIGNAL" if "signalTimeout" in fields else "STEP_KIND_SLEEP"
+    is_signal = "signalTimeout" in fields or "signalUntil" in fields
+    kind = "STEP_KIND_SIGNAL" if is_signal else "STEP_KIND_SLEEP"
     step = record.steps.setdefault(name, {"name": name, "kind": kind})
     step["state"] = COMPLETED
     if failure or "result" in fields:
