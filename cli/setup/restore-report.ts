@@ -101,6 +101,12 @@ function printOutlook(out: Output, outlook: Outlook, options: RestoreOptions): v
   out.line(formatRow('', '(not counted: tasks due from now on, and runs yet to be created)'))
   const waiting = `${tasks.awaitingSignals} jobs${where} wait for one`
   out.line(formatRow('signals', `later ones are lost, so send them again; ${waiting}`))
+  if (tasks.timedOutWaits > 0) {
+    const since = `${tasks.timedOutWaits} waits for signals${where} have timed out since the backup`
+    out.line(formatRow('warning', `${since}, so a lost signal is now too late;`))
+    out.line(formatRow('', 'before you resume, find those jobs with "task list --waits-for NAME",'))
+    out.line(formatRow('', 'and cancel the ones whose signal had come'))
+  }
   if (options.stoppedAt !== undefined) return
   const lastWrite = formatIsoTime(point.lastWriteMs)
   const after = point.isPostdated ? '' : ` after ${lastWrite}`

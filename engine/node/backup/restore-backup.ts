@@ -242,9 +242,10 @@ async function restoreInto(restore: Restore, store: StateStore, log: LogStore): 
   const [oldCount, newCount] = [manifest.shards, topology.shards]
   const sources = [...new Set(ownShards.map((shard) => findSourceShard(shard, oldCount)))]
   const groups = [metadataGroupId, ...sources]
-  const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0, awaitingSignals: 0 }
+  const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0, awaitingSignals: 0, timedOutWaits: 0 }
+  const lostFromMs = point.isPostdated ? -Infinity : point.completeMs
   const lostUntilMs = restore.isCutover ? -Infinity : (restore.stoppedMs ?? nowMs)
-  const pass = { store, nowMs, lostUntilMs, expireUntilMs, outlook }
+  const pass = { store, nowMs, lostFromMs, lostUntilMs, expireUntilMs, outlook }
   // A split decodes every task anyway, which saves the scan unless that has to change tasks.
   const needsScan = oldCount === newCount || expireUntilMs !== undefined
   const onTask = (task: TaskRecord): void => (needsScan ? undefined : countRestoredTask(task, pass))

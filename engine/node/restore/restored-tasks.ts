@@ -24,11 +24,17 @@ export interface RestoredTaskCounts {
   inDoubt: number
   /** The number of jobs that wait for a signal, which the old cluster may have acknowledged. */
   awaitingSignals: number
+  /**
+   * The number of those waits that have timed out since the restored point. A signal that the old
+   * cluster had acknowledged is too late if it is sent again.
+   */
+  timedOutWaits: number
 }
 
 export interface TaskPass {
   readonly store: StateStore
   readonly nowMs: number
+  readonly lostFromMs: number
   readonly lostUntilMs: number
   readonly expireUntilMs: number | undefined
   /** The totals to which the scan adds its counts. */
@@ -67,10 +73,13 @@ export function decodeOrReportDamage(raftGroup: RaftGroupId, value: Uint8Array):
 
 export function countRestoredTask(
   task: TaskRecord,
-  { nowMs, lostUntilMs, outlook }: TaskPass,
+  { nowMs, lostFromMs, lostUntilMs, outlook }: Omit<TaskPass, 'store'>,
 ): void {
   if (hasEnded(task) || stageOf(task) === 'started') return
-  if (listWaitingSteps(task).some(({ kind }) => kind === 'SIGNAL')) outlook.awaitingSignals += 1
+  const waits = listWaitingSteps(task).filter(({ kind }) => kind === 'SIGNAL')
+  if (waits.length > 0) outlook.awaitingSignals += 1
+  for (const { endedAtMs } of waits)
+    if (endedAtMs > lostFromMs && endedAtMs <= nowMs) outlook.timedOutWaits += 1
   const isUnderWay = task.lease !== undefined
   const earliestMs = isBlocked(task) ? dueAtMs(task.definition) : task.nextAttemptAtMs
   if (!isUnderWay && !isBlocked(task) && earliestMs <= nowMs) outlook.overdue += 1
