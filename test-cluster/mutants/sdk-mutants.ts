@@ -27,4 +27,20 @@ export const sdkMutants: readonly Mutant[] = [
     replace: 'sent',
     effect: "a call fails because another call's queue is draining or full",
   },
+  {
+    id: 'grace-holds-slot',
+    rule: 'CLIENT-60',
+    file: 'sdk/worker/worker-slots.ts',
+    find: "if (holder.state.type !== 'held' || !mayLend) return",
+    replace: "if (holder.state.type === 'held' || !mayLend) return",
+    effect: 'each sleep after parallel steps holds a slot for a second',
+  },
+  {
+    id: 'step-runs-without-slot',
+    rule: 'CLIENT-61',
+    file: 'sdk/worker/worker-slots.ts',
+    find: "holder.state.type === 'lent' && this.freeCount > 0",
+    replace: "holder.state.type === 'lent'",
+    effect: 'a worker with one slot runs the steps of two jobs at once',
+  },
 ]
