@@ -65,8 +65,10 @@ export class TimedScenes {
         sleep('1'),
       ],
     }
-    for (const [shape, program] of Object.entries(shapes)) {
-      for (let at = 0; at < copyCount; at += 1) await this.#enqueue(`${shape}-${at}`, program)
+    // The shapes take turns, so that one stall of the machine does not hit all copies of a shape.
+    for (let at = 0; at < copyCount; at += 1) {
+      for (const [shape, program] of Object.entries(shapes))
+        await this.#enqueue(`${shape}-${at}`, program)
     }
     await this.#enqueue('last', [])
     startWorker()
