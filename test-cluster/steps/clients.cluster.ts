@@ -77,7 +77,9 @@ const clients: Readonly<Record<string, Prepare>> = {
 
 test('the clients follow the rules of a replay', { concurrency: true }, async (t) => {
   const cluster = await clusterFor(t, { nodes: 1, shards: 2 })
-  await cluster.start()
+  // The random programs can delay a node's commits by seconds, which would look like a held slot.
+  const quiet = await clusterFor(t, { nodes: 1, shards: 2 })
+  await Promise.all([cluster.start(), quiet.start()])
   const chosen = Object.entries(clients).filter(([client]) => isChosen(client))
   await Promise.all(
     chosen.map(([client, prepare]) =>
@@ -87,7 +89,7 @@ test('the clients follow the rules of a replay', { concurrency: true }, async (t
         for (const seed of listSeeds(1))
           await group.test(`seed ${seed}`, async (own) => {
             const game = { client, worker, seed }
-            await Promise.all([play(own, cluster, game), playTimed(own, cluster, game)])
+            await Promise.all([play(own, cluster, game), playTimed(own, quiet, game)])
           })
       }),
     ),
