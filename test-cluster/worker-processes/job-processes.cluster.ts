@@ -205,8 +205,9 @@ const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
 test('a Node worker runs its jobs in processes', { concurrency: 3 }, async (t) => {
   const cluster = await clusterFor(t, { nodes: 1, shards: 4 })
   await cluster.start()
+  const chosen = Object.entries(cases).filter(([name]) => name.includes(process.env['CASES'] ?? ''))
   await Promise.all(
-    Object.entries(cases).map(([name, run]) =>
+    chosen.map(([name, run]) =>
       t.test(name, async (sub) => run(await Trial.create(sub, cluster, program), sub)),
     ),
   )
