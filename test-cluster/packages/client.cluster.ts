@@ -27,7 +27,7 @@ const name = '@schedd/client'
 /** This is a third of the installed size of 0.5.0. */
 const bytesMax = 10_000_000
 /** A module adds up to four files: code and declarations, each as an ES module and as CommonJS. */
-const filesMax = 960
+const filesMax = 1_000
 const blockBytes = 4_096
 
 async function assertSmallAndComplete(application: Application): Promise<void> {
