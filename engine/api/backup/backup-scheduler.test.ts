@@ -3,9 +3,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { defined } from '#base/assert'
 import { nextTurn, systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
-import { readBackupSchedule, putBackupSchedule } from '#engine/catalog/backup-schedule'
+import {
+  type BackupScheduleRecord,
+  readBackupSchedule,
+  putBackupSchedule,
+} from '#engine/catalog/backup-schedule'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
@@ -17,6 +22,7 @@ import { BackupScheduler, findDueBackupTime, isReplacementDue } from './backup-s
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
 const daily = { everyMs: 24 * hourMs, offsetMs: 3 * hourMs }
+const days = { everyMs: 24 * hourMs, offsetMs: 0 }
 const done = { doneDueMs: 27 * hourMs, endedMs: 28 * hourMs, consecutiveFailures: 0 }
 
 test('missed times are made up for by one backup (BACKUP-16)', () => {
@@ -89,19 +95,39 @@ test('two nodes that both think they lead start one backup (BACKUP-15)', async (
 })
 
 test('an archive whose chain has ended gets a backup before the next due time', async () => {
+  const schedule = await runRoundAfterTodaysBackup({ isChainEnded: true })
+  assert.ok(schedule.running)
+})
+
+// A node that starts without its share takes the archive for broken, and tries an extra backup.
+// Once the share is back, the archive is fine, and only a new backup can end the failure's warning.
+test('a failed extra backup is retried, even if its reason has gone (BACKUP-16)', async () => {
+  const dueMs = Math.floor(systemClock.wallMs() / days.everyMs) * days.everyMs
+  const running = { backupId: 'without-operation', dueMs }
+  const schedule = await runRoundAfterTodaysBackup({ isChainEnded: false, running })
+  assert.equal(schedule.consecutiveFailures, 1)
+  assert.equal(findDueBackupTime(schedule, days, schedule.endedMs + 29_000), undefined)
+  assert.notEqual(findDueBackupTime(schedule, days, schedule.endedMs + 30_000), undefined)
+})
+
+/** Returns the schedule's record after one round of a leader. */
+async function runRoundAfterTodaysBackup(given: {
+  readonly isChainEnded: boolean
+  readonly running?: BackupScheduleRecord['running']
+}): Promise<BackupScheduleRecord> {
   const store = new SoloTable()
   const config = backupSchema.parse({ location: '/unused', every: '1d' })
   const random = createPrng(1).range
   const context = { store, view: new ResourceView(store), clock: systemClock, random }
   const history = { endedId: '', endedMs: 0, succeededId: '', succeededMs: 0, failureCount: 0 }
-  const schedule = { ...done, ...history, scheduleId: 'abcd', version: 0 }
+  const schedule = { ...done, ...history, scheduleId: 'abcd', version: 0, running: given.running }
   const put = putBackupSchedule({ ...schedule, doneDueMs: systemClock.wallMs() })
   await commitChanges(context, { call: { timeoutMs: 5_000 }, requestId: '', method: '' }, () => [
     put,
   ])
   const backups = {
     openStore: () => new DirectoryStore('/unused'),
-    isChainEnded: () => true,
+    isChainEnded: () => given.isChainEnded,
     keyFingerprints: () => ({}),
   }
   const options = { ...context, ...backups, leads: () => true, warn: () => {} }
@@ -109,5 +135,5 @@ test('an archive whose chain has ended gets a backup before the next due time', 
   createTicker(systemClock, scheduler.backgroundJobs())()
   // The table is in memory, so the round needs only a few turns of the event loop.
   for (let turns = 0; turns < 20; turns += 1) await nextTurn(systemClock)
-  assert.ok(readBackupSchedule(store.table)?.running)
-})
+  return defined(readBackupSchedule(store.table), 'the record was written above')
+}

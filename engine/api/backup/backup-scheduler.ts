@@ -287,7 +287,10 @@ export class BackupScheduler {
         const failureCount = schedule.failureCount + 1
         const error = found?.operation.error?.message ?? 'its operation is gone'
         const failure = { consecutiveFailures, failureCount, lastError: shortenReason(error) }
-        if (!(await this.writeSchedule({ ...ended, ...failure }))) return
+        // An extra backup ran for a due time that was done already. Open that time again, or the
+        // failure would be listed until the next one if the reason for the extra backup goes away.
+        const doneDueMs = Math.min(schedule.doneDueMs, dueMs - 1)
+        if (!(await this.writeSchedule({ ...ended, ...failure, doneDueMs }))) return
         this.context.warn('a scheduled backup failed', { backupId, error, consecutiveFailures })
       }
     }
