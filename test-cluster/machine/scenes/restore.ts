@@ -25,7 +25,7 @@ export const restore: Scene = {
     // The page allows a restore to lose "the last ten seconds or so".
     await old.guest.run('sleep 12')
     await expectNoArrival(old.guest, dueMeanwhile)
-    const stoppedAt = await old.guest.run('date --utc +%FT%TZ')
+    const stoppedAt = await old.guest.run("date --utc --date '+5 seconds' +%FT%TZ")
     await old.guest.cutPower()
 
     const guest = await stage.createGuest('two', installPackage)
