@@ -157,7 +157,8 @@ async function openAt(path: string, request: DataDirectoryRequest): Promise<Data
   identify(path, request)
   const lock = await lockDirectory(path).catch(async (error: unknown) => {
     // On a full disk nobody can take the lock, and only our own leftovers may make room for it.
-    if (!(error instanceof DiskFailure && error.code === 'DISK_FULL')) throw error
+    const isFull = error instanceof DiskFailure ? error.code === 'DISK_FULL' : isDiskFull(error)
+    if (!isFull) throw error
     await makeRoom(path, request)
     assertFreeSpace(path)
     return await lockDirectory(path)
