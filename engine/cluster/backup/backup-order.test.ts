@@ -22,10 +22,11 @@ function assertOrder(...newestFirst: Manifest[]): void {
 }
 
 test("one cluster's backups are ordered by the log, whatever their dates and releases", () => {
-  const kind = fc.record({
-    scheduleId: fc.constantFrom('a', undefined),
-    foundedMs: fc.constantFrom(0, undefined),
-  })
+  const kind = fc.constantFrom<Partial<Manifest>>(
+    { scheduleId: 'a' },
+    { scheduleId: 'a', foundedMs: 0 },
+    { foundedMs: 0 },
+  )
   const property = fc.property(fc.array(fc.tuple(fc.nat(200), kind)), (drawn) =>
     assertOrder(...drawn.map(([hour, more], at) => backup(hour, 1_000 - at, more))),
   )
@@ -44,9 +45,17 @@ test('a cluster that was created again under its name is newer, although its log
   )
 })
 
+test('manual backups of earlier releases go by date, unless that is in the future', () => {
+  assertOrder(backup(9, 5), backup(1, 900))
+  assertOrder(backup(9, 5, { scheduleId: 'b' }), backup(1, 900))
+  assertOrder(backup(9, 5), backup(1, 900, { scheduleId: 'a' }))
+  assertOrder(backup(3, 30), backup(720, 20), backup(1, 10))
+  assertOrder(backup(3, 30), backup(720, 20, { scheduleId: 'a' }))
+})
+
 test('a wrong date does not hide the cluster that was restored from it', () => {
   const restored = backup(9, 2 ** 32 + 50, { clusterName: 'prod2' })
-  assertOrder(restored, backup(2, 30), backup(50, 20))
+  assertOrder(restored, backup(2, 30, { foundedMs: 0 }), backup(50, 20, { foundedMs: 0 }))
   assertOrder(restored, backup(720, 20))
   // A copy for a drill does not hide the cluster that has gone on.
   assertOrder(backup(10, 60), restored)

@@ -24,7 +24,7 @@ export const positionOf = ({ parts }: Manifest): number => parts[0]?.index ?? 0
 
 /** Sorts backups newest first. Those of one cluster stay together. */
 export function sortNewestFirst(backups: readonly Manifest[], nowMs: number): Manifest[] {
-  const histories = divideIntoHistories(backups).map((history) => {
+  const histories = divideIntoHistories(backups, nowMs).map((history) => {
     const sorted = history.toSorted(compareByLog)
     return { sorted, newest: sorted[0] as Manifest }
   })
@@ -46,7 +46,7 @@ function compareByLog(a: Manifest, b: Manifest): number {
   return positionOf(b) - positionOf(a) || sumIndexes(b) - sumIndexes(a) || b.createdMs - a.createdMs
 }
 
-function divideIntoHistories(backups: readonly Manifest[]): Manifest[][] {
+function divideIntoHistories(backups: readonly Manifest[], nowMs: number): Manifest[][] {
   const scheduled = backups.filter(({ scheduleId }) => scheduleId !== undefined)
   const histories = [
     ...Map.groupBy(scheduled, (one) => `${one.clusterName} ${one.scheduleId}`).values(),
@@ -55,8 +55,14 @@ function divideIntoHistories(backups: readonly Manifest[]): Manifest[][] {
   for (const manual of backups.filter(({ scheduleId }) => scheduleId === undefined)) {
     const measureDistance = (history: readonly Manifest[]): number =>
       Math.min(...history.map(({ createdMs }) => Math.abs(createdMs - manual.createdMs)))
+    const fitsWith = (other: Manifest): boolean => {
+      const [earlier, later] =
+        manual.createdMs < other.createdMs ? [manual, other] : [other, manual]
+      const isInOrder = positionOf(earlier) <= positionOf(later)
+      return mayBeOfOneCluster(manual, other) && (isInOrder || mayBlameClock(earlier, later, nowMs))
+    }
     const [nearest] = histories
-      .filter((history) => history.every((other) => mayBeOfOneCluster(manual, other)))
+      .filter((history) => history.every(fitsWith))
       .sort((a, b) => measureDistance(a) - measureDistance(b))
     if (nearest === undefined) histories.push([manual])
     else nearest.push(manual)
@@ -70,6 +76,18 @@ export function mayBeOfOneCluster(a: Manifest, b: Manifest): boolean {
   // At most one of them says when its cluster was founded, and the other cannot be from before.
   const [older, newer] = a.foundedMs === undefined ? [a, b] : [b, a]
   return older.createdMs >= (newer.foundedMs ?? -Infinity)
+}
+
+/**
+ * Returns whether the log may overrule the dates of a manual backup and another one.
+ *
+ * A backup that is dated later but is earlier in the log has two explanations: a clock was wrong,
+ * or the cluster was created again under its name. If both backups are of releases that did not
+ * record the founding, only a date in the future shows which. Otherwise the date decides, as it did
+ * in those releases, so that a dead cluster's long log does not hide its successor.
+ */
+export function mayBlameClock(earlier: Manifest, later: Manifest, nowMs: number): boolean {
+  return (earlier.foundedMs ?? later.foundedMs) !== undefined || isInFuture(later.createdMs, nowMs)
 }
 
 /**

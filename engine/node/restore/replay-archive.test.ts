@@ -108,11 +108,17 @@ test('a damaged segment is a gap, and nothing after it is restored (ARCHIVE-6)',
 })
 
 /** Adds a scheduled backup before entry 1, and a manual one whose parts have these indexes. */
-async function addBackups(source: DirectoryStore, manualMs: number, indexes: readonly number[]) {
-  const scheduled = manifestAt(0)
+async function addBackups(
+  source: DirectoryStore,
+  manualMs: number,
+  indexes: readonly number[],
+  foundedMs?: number,
+) {
+  const scheduled = { ...manifestAt(0), ...(foundedMs !== undefined && { foundedMs }) }
   const { scheduleId: _, parts, ...rest } = manifestAt(manualMs)
   const manual = {
     ...rest,
+    foundedMs,
     parts: parts.map((one) => ({ ...one, index: indexes[one.group] ?? 0 })),
   }
   for (const manifest of [scheduled, manual]) {
@@ -135,11 +141,26 @@ test('a restore that picks a newer manual backup reports the archive that it pas
 
 test('the log decides between a manual backup and the archive, and not the date (BACKUP-22)', async (t) => {
   const fast = await archiveOf(t, [span(0, 9)])
-  const { scheduled } = await addBackups(fast.source, 720 * hourMs, [0, 4])
+  const { scheduled } = await addBackups(fast.source, 720 * hourMs, [0, 4], 0)
   assert.equal((await choosePoint(fast.source, {})).manifest.backupId, scheduled.backupId)
   const slow = await archiveOf(t, [span(0, 9)])
-  const { manual } = await addBackups(slow.source, -hourMs, [1, 12])
+  const { manual } = await addBackups(slow.source, -hourMs, [1, 12], 0)
   assert.equal((await choosePoint(slow.source, {})).manifest.backupId, manual.backupId)
+})
+
+test("an earlier release's backups may be of a cluster that was created again, so the date decides", async (t) => {
+  const newManual = await archiveOf(t, [span(0, 9)])
+  const { manual } = await addBackups(newManual.source, 720 * hourMs, [0, 4])
+  assert.partialDeepStrictEqual(await choosePoint(newManual.source, {}), {
+    manifest: { backupId: manual.backupId },
+    passedOver: { manifest: { scheduleId } },
+  })
+  const oldManual = await archiveOf(t, [span(0, 9)])
+  const added = await addBackups(oldManual.source, -hourMs, [1, 12])
+  assert.partialDeepStrictEqual(await choosePoint(oldManual.source, {}), {
+    manifest: added.scheduled,
+    furtherInLog: { backupId: added.manual.backupId },
+  })
 })
 
 test("one node's fast clock does not move the end of the archive (ARCHIVE-14)", async () => {

@@ -13,6 +13,7 @@ import {
 import {
   isInFuture,
   mayBeOfOneCluster,
+  mayBlameClock,
   positionOf,
   sortNewestFirst,
 } from '#engine/cluster/backup/backup-order'
@@ -51,6 +52,8 @@ export interface RestorePoint {
   readonly isPostdated: boolean
   /** A backup of the same cluster name that has a later date, but was not taken later. */
   readonly misdated?: Manifest | undefined
+  /** A backup with an earlier date and a longer log, which may be of another cluster. */
+  readonly furtherInLog?: Manifest | undefined
   /**
    * An older backup that was not chosen. Its archive is incomplete, but may hold later changes than
    * this point.
@@ -80,7 +83,13 @@ export async function choosePoint(source: BackupStore, asked: PointRequest): Pro
     return await resolvePoint(source, chosen ?? newest, asked)
   }
   const misdated = candidates.find(({ createdMs }) => createdMs > newest.createdMs)
-  return { ...(await chooseLatestPoint(source, candidates, newest, asked)), misdated }
+  const furtherInLog = candidates.find(
+    (one) =>
+      (one.scheduleId === undefined || newest.scheduleId === undefined) &&
+      mayBeOfOneCluster(one, newest) &&
+      positionOf(one) > positionOf(newest),
+  )
+  return { ...(await chooseLatestPoint(source, candidates, newest, asked)), misdated, furtherInLog }
 }
 
 /**
@@ -95,7 +104,8 @@ async function chooseLatestPoint(
 ): Promise<RestorePoint> {
   const scheduled = candidates.find(({ scheduleId }) => scheduleId !== undefined) ?? newest
   const point = await resolvePoint(source, scheduled, asked)
-  if (scheduled === newest || reachesPast(point, newest)) return point
+  const nowMs = (asked.clock ?? systemClock).wallMs()
+  if (scheduled === newest || reachesPast(point, newest, nowMs)) return point
   const manual = await resolvePoint(source, newest, asked)
   const { problems = [], groups = [] } = point.archive ?? {}
   const hasLater = groups.some(({ highest }, id) => highest > (newest.parts[id]?.index ?? 0))
@@ -103,8 +113,13 @@ async function chooseLatestPoint(
 }
 
 /** Returns whether the point's archive has every write from before the manual backup began. */
-function reachesPast({ manifest, archive, completeMs }: RestorePoint, manual: Manifest): boolean {
+function reachesPast(
+  { manifest, archive, completeMs }: RestorePoint,
+  manual: Manifest,
+  nowMs: number,
+): boolean {
   if (archive === undefined || !mayBeOfOneCluster(manifest, manual)) return false
+  if (completeMs <= manual.createdMs && !mayBlameClock(manifest, manual, nowMs)) return false
   const { groups } = archive
   if (manual.parts.every(({ group, index }) => (groups[group]?.last ?? 0) >= index)) return true
   // A long backup copies its last shard much later than its first. If the cluster is lost right
