@@ -42,6 +42,9 @@ const noBackupsWarning: BackupWarning = {
 /** The subject of the note that the backups would be lost together with the data. */
 export const sameDiskSubject = 'same-disk'
 
+/** Returns whether a finding's subject says that one node cannot write to the location. */
+export const isLocationSubject = (subject: string): boolean => subject.startsWith('location-')
+
 type Schedule = Pick<
   BackupSchedule,
   | 'consecutiveFailures'

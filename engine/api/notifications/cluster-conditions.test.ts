@@ -48,6 +48,16 @@ test('backups fire when they are in trouble, and not when they are off or new', 
   assert.deepEqual(sent?.subjects, [{ id: 'unchecked', detail: 'the backups can not be checked' }])
 })
 
+test("one node's missing share fires only after as many failures as the rule asks for", async (t) => {
+  const backup = { isScheduled: true, directory: { fault: 'it is not mounted' } }
+  for (const minFailures of [1, 3]) {
+    const f = await NotificationFixture.start(t)
+    await f.addRule({ failingBackups: { minFailures } })
+    f.findings = listBackupFindings(new Map([[2, { backup }]]), undefined, 0)
+    assert.deepEqual(await f.summariesAfter(1), minFailures === 1 ? ['firing location-2'] : [])
+  }
+})
+
 test('a dead node fires, fires again when it gets worse, and clears', async (t) => {
   const f = await NotificationFixture.start(t)
   await f.addRule({ problems: {}, groupInterval: {} })

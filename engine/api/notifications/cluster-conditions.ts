@@ -4,6 +4,7 @@
 import { readBackupSchedule } from '#engine/catalog/backup-schedule'
 import type { RuleMessage, Subject } from '#engine/catalog/notification-records'
 import type { Finding } from '#proto/findings'
+import { isLocationSubject } from '../cluster/backup-health.ts'
 import type { RankedProblem } from '../problems/problem-list.ts'
 import { type Problem, problemKey, severities } from '../problems/problem.ts'
 import type { ProblemInputs } from '../problems/scene.ts'
@@ -43,7 +44,11 @@ export function findFailingBackups(
   // The first backup may simply take a while. If it fails, another finding says so.
   const ignored = ['first']
   const failureCount = readBackupSchedule(scene.table)?.consecutiveFailures ?? 0
-  if (failureCount < (rule.failingBackups?.minFailures ?? 0)) ignored.push('failing')
+  const minFailures = rule.failingBackups?.minFailures ?? 0
+  if (failureCount < minFailures) ignored.push('failing')
+  // A missing share announces the next failure, which a rule that tolerates some does not want.
+  if (failureCount < minFailures && minFailures > 1)
+    ignored.push(...findings.map(({ subject }) => subject).filter(isLocationSubject))
   const found = findings.filter(
     (one) => one.kind === 'BACKUPS' && one.severity !== 'INFO' && !ignored.includes(one.subject),
   )
