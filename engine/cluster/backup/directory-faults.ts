@@ -29,8 +29,8 @@ export async function findDirectoryFault(path: string): Promise<LocationFault | 
   const code = await access(path, constants.W_OK | constants.X_OK).then(() => '', codeOf)
   if (code === '') return undefined
   const sandbox =
-    '; a service can write only where ReadWritePaths= allows it, and only if that directory ' +
-    'was there at its start, so restart the service'
+    ', or its disk is not mounted; a service can write only to a directory of ReadWritePaths= ' +
+    'that was there at its start, so check the mount, and restart the service'
   const message =
     code === 'EROFS'
       ? `${path} is read-only for this node${isService() ? sandbox : '; check its mount'}`
@@ -54,7 +54,10 @@ export async function explainAbsence(path: string): Promise<string | undefined> 
       ? `; if it exists, the unit's ${option}= hides it, so choose another place`
       : ''
     if (code === 'ENOENT' || code === 'ENOTDIR') return `${describeMissing(path)}${hint}`
-    return `this node can not reach ${path} (${code})${hint || '; check its mount and its parents'}`
+    // The service keeps a mount that has gone stale, even after the machine has replaced it.
+    const restart = isService() && code !== 'EACCES' ? ', and then restart the service' : ''
+    const remedy = (code === 'EACCES' && hint) || `; check its mount and its parents${restart}`
+    return `this node can not reach ${path} (${code})${remedy}`
   }
 }
 
