@@ -4,6 +4,7 @@
 
 import { flushCompileCache } from 'node:module'
 import type { Command } from 'commander'
+import { exitWithoutWaiting } from '../process/exit-without-waiting.ts'
 import { errorMessage } from '../process/failure.ts'
 import { restartWithTunedMalloc } from '../process/malloc-tuning.ts'
 import { restartWithPlannedMemory } from '../process/memory-options.ts'
@@ -72,19 +73,21 @@ async function serve(path: string): Promise<number> {
     process.stderr.write(setupTools.isJournal(2) ? setupTools.markPriority(text, 'error') : text)
     process.stdout.write(`${JSON.stringify({ event: 'refused', error: errorMessage(error) })}\n`)
   }
+  const exit: (code: number) => never = (code) =>
+    setupTools.isAnyDirectoryBusy() ? exitWithoutWaiting(code) : process.exit(code)
   try {
     let running: Awaited<ReturnType<typeof startNode>> | undefined
     const requestStop = createStopListener({
       first: () => {
         const waitMs = running?.node.config.timing.stopTimeoutMs ?? 0
-        setTimeout(() => process.exit(1), waitMs + stopMarginMs).unref()
+        setTimeout(() => exit(1), waitMs + stopMarginMs).unref()
         running?.stop()
       },
-      later: () => process.exit(1),
+      later: () => exit(1),
     })
     const onSignal = (): void => {
       // The node is still starting, or waiting to join, so there is nothing to shut down.
-      if (running === undefined) process.exit(0)
+      if (running === undefined) exit(0)
       requestStop()
     }
     process.on('SIGTERM', onSignal)
@@ -113,11 +116,11 @@ async function serve(path: string): Promise<number> {
       running = undefined
     }
     // Handles left open by a fatal error must not keep the process alive.
-    process.exit(code)
+    exit(code)
   } catch (error) {
     reportStartFailure(error)
     // Exit explicitly: a watched stdin would keep the process alive.
-    process.exit(exitCodeOf(error))
+    exit(exitCodeOf(error))
   }
 }
 

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
@@ -135,6 +136,18 @@ test('a backup disk that is late, mounted again, replaced and absent', async (t)
       assert.doesNotMatch([...warnings, ...backupWarnings].join(), /same file system/)
     },
   )
+
+  await t.test('a share that does not answer does not keep the node from stopping', async () => {
+    // A read from a named pipe blocks like one from a dead NFS server.
+    const folder = join(location, '20200101T000000Z-00000000')
+    run(`mkdir ${folder} && mkfifo ${folder}/manifest.json`)
+    client.call('ListBackups', {}).catch(() => {})
+    await using _ = await open(join(folder, 'manifest.json'), 'w')
+    const node = cluster.process(1)
+    const stopped = node.stop()
+    await eventually('the node ends', async () => !node.running || 'it runs', patiently)
+    assert.equal(await stopped, 0)
+  })
 })
 
 test("init warns of backups on the data's own file system", async (t) => {

@@ -42,7 +42,9 @@ export class LocationWatch {
   }
 
   #findDirectory(): string | undefined {
-    const { location } = this.#context.config().backup
+    const { location, every } = this.#context.config().backup
+    // A share for manual backups may well be mounted only for them.
+    if (every === undefined) return undefined
     return location !== undefined && !location.startsWith('s3:') ? location : undefined
   }
 

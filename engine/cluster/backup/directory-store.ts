@@ -43,6 +43,9 @@ const temporaryNames = [
 /** For each directory, a promise that resolves when its last queued call ends (BACKUP-10). */
 const lastCalls = new Map<string, Promise<unknown>>()
 
+/** Returns whether a call is in progress. On a hung mount, it may never end. */
+export const isAnyDirectoryBusy = (): boolean => lastCalls.size > 0
+
 export class DirectoryStore implements BackupStore {
   readonly location: string
   private readonly clock: Clock

@@ -30,6 +30,7 @@ export {
   recoveryStampName,
 } from '#engine/kernel/recovery-stamp'
 export { findHidingOption } from '#engine/cluster/backup/directory-faults'
+export { isAnyDirectoryBusy } from '#engine/cluster/backup/directory-store'
 export { areOnOneFileSystem } from '#engine/cluster/backup/mount-table'
 export { isJournal, markPriority } from '../process/system-journal.ts'
 export { openDataDirectory, readDataIdentity } from '#storage'
