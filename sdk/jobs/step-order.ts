@@ -4,6 +4,8 @@
 //       in every later pass.
 //   CLIENT-48. A branch that the handler has cancelled does not repeat its work in a later pass.
 //       Only Python and Go can cancel one, so only they hold new steps until a replay is complete.
+//   CLIENT-62. A replay waits for a branch that has not begun yet, but only while a stored outcome
+//       is unclaimed. Only goroutines and Python's threads can begin that late.
 
 import type { StartTimer, Timer } from '../base/clock.ts'
 import type { StepJournal } from './step-journal.ts'

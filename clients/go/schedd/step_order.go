@@ -2,9 +2,10 @@
 // (CLIENT-46), and begins no new step before the handler has seen all stored outcomes (CLIENT-48).
 // That matters only once the handler takes steps in goroutines of its own. Job.Parallel waits for all
 // its branches, so their order decides nothing.
-//   CLIENT-62. A replay waits for a goroutine or thread that has not begun yet, but only while a stored
-//       outcome is unclaimed. A handler that starts a goroutine and then replays a sleep would
-//       otherwise overtake that goroutine's signal, or end the pass without it.
+//
+// While a stored outcome is unclaimed, a replay also waits for a goroutine that has not begun yet
+// (CLIENT-62). A handler that starts a goroutine and then replays a sleep would otherwise overtake that
+// goroutine's signal, or end the pass without it.
 
 package schedd
 
