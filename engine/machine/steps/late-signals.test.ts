@@ -51,13 +51,13 @@ class WaitingJob {
     assert.equal(this.shard.grant('job', 'worker'), 'RUNNING')
   }
 
-  signal(): string | undefined {
+  signal(name = 'paid'): string | undefined {
     const { shell } = this.shard
     const sender = { actor: 'bank', requestHash: 1 }
     const command = {
       type: 'SignalTask',
       key,
-      name: 'paid',
+      name,
       result: Uint8Array.of(1),
       sender,
     } as const
@@ -118,6 +118,30 @@ test('SIGNAL-4: a dead letter accepts a late signal if and only if no step may h
     },
   )
   fc.assert(property, { numRuns: 300 })
+})
+
+test('SIGNAL-5: a late signal overtakes its twin, but no outcome that came between them', () => {
+  // The twin is as long as `paid`, but has begun later. The rival has won a race against it.
+  for (const [twinEndMs, rivalEndMs, expected] of [
+    [3_000, 2_500, 'paid rival twin'],
+    [3_000, 1_500, 'rival twin paid'],
+    [9_000, 2_500, 'paid rival twin'],
+    [9_000, 1_500, 'rival twin paid'],
+  ] as const) {
+    const job = new WaitingJob()
+    const twin = { startedAtMs: twinEndMs - 2_000, endedAtMs: twinEndMs }
+    job.save({ name: 'twin', kind: 'SIGNAL', state: 'WAITING', ...twin })
+    job.save({ name: 'rival', kind: 'SLEEP', state: 'WAITING', endedAtMs: rivalEndMs })
+    job.end('SNOOZED')
+    job.shard.advance(4_000)
+    job.begin()
+    job.end('FAILED_PERMANENT')
+    job.shard.advance(10_000)
+    assert.equal(job.signal('twin'), 'NEEDS_REDRIVE')
+    job.begin()
+    const list = job.shard.task('job').extra?.steps?.list ?? []
+    assert.equal(list.map(({ name }) => name).join(' '), expected)
+  }
 })
 
 test('a job that has died below feature level 16 accepts its signal after the finalize', () => {

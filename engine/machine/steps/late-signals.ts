@@ -40,16 +40,23 @@ export function findObstacleToRepair(
  * A job may race `approved` against `rejected`, and give both three days. Which of them times out
  * first is an accident, and a late `rejected` would repair nothing if it still lost to the other's
  * timeout. So it goes first, unless a step has followed that timeout.
+ *
+ * Two equally long waits of one pass can also end hours apart, if a slow step ran between their
+ * starts. An outcome in that time may have beaten the later wait, so the signal stays behind it.
  */
 export function findPlaceOfLateSignal(task: TaskRecord, wait: StepRecord): number {
   const lengthMs = wait.endedAtMs - wait.startedAtMs
-  return (task.extra?.steps ?? noSteps).list.findIndex(
-    (step) =>
-      isSeenTimeout(step) &&
-      step.token === wait.token &&
-      (step.endedAtMs === wait.endedAtMs || step.endedAtMs - step.startedAtMs === lengthMs) &&
-      !mayHaveActedOn(task, step),
+  const isReplaceable = (step: StepRecord): boolean =>
+    isSeenTimeout(step) &&
+    step.token === wait.token &&
+    (step.endedAtMs === wait.endedAtMs || step.endedAtMs - step.startedAtMs === lengthMs) &&
+    !mayHaveActedOn(task, step)
+  const { list } = task.extra?.steps ?? noSteps
+  const upToWait = isSeenTimeout(wait) ? list.slice(0, list.indexOf(wait) + 1) : list
+  const lastRivalAt = upToWait.findLastIndex(
+    (step) => (step.state === 'COMPLETED' || step.state === 'FAILED') && !isReplaceable(step),
   )
+  return upToWait.findIndex((step, at) => at > lastRivalAt && isReplaceable(step))
 }
 
 function hasDiedOfOwnError({ attempts, endReason, extra }: TaskRecord): boolean {
