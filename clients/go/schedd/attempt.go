@@ -129,6 +129,8 @@ func (a *attempt) run(values context.Context) {
 		a.release()
 		return
 	}
+	// A worker that stops without waiting for the handler frees its token, which must not be lent then.
+	defer a.job.steps.slot.leave()
 	ctx, abort := context.WithCancelCause(values)
 	defer abort(nil)
 	defer context.AfterFunc(w.handling, func() { abort(ErrWorkerStopped) })()

@@ -111,6 +111,21 @@ func (s *heldSlot) takeBack(ctx context.Context, patience time.Duration) bool {
 	return s.state == slotHeld
 }
 
+// recallAfter ends the loan unless the handler returns in this time. Nothing can stop a handler whose
+// pass is over, so one that hangs or cleans up slowly would otherwise run beside ten others in its slot.
+func (s *heldSlot) recallAfter(patience time.Duration) {
+	l := s.lender
+	time.AfterFunc(patience, func() {
+		l.mutex.Lock()
+		defer l.mutex.Unlock()
+		if s.state == slotLent {
+			l.keepers[s.handler] = true
+			s.returned = make(chan struct{})
+			s.become(slotReturning)
+		}
+	})
+}
+
 func (s *heldSlot) leave() {
 	s.lender.mutex.Lock()
 	defer s.lender.mutex.Unlock()

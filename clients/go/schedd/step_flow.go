@@ -269,16 +269,24 @@ func (s *steps) suspendWhenIdle() {
 	if s.parked == nil || s.isOver || s.busyCount > 0 {
 		return
 	}
-	changeCount, grace := s.changeCount, time.Duration(0)
+	var grace time.Duration
 	if s.order.mayHaveBranches || s.hasUnclaimedWork() {
 		grace = s.grace
-		s.slot.lend()
+		// The handler usually asks for its next step at once. The worker would otherwise lease another
+		// task after each step, only to give it back, which uses up the queue's rate limit.
+		s.afterIdle(min(settleMax, grace/2), s.slot.lend)
 	}
-	time.AfterFunc(grace, func() {
+	s.afterIdle(grace, func() { s.endPass(ErrSuspended) })
+}
+
+// afterIdle calls act with the mutex, unless a step begins or the pass ends first. It needs the mutex.
+func (s *steps) afterIdle(delay time.Duration, act func()) {
+	changeCount := s.changeCount
+	time.AfterFunc(delay, func() {
 		s.mutex.Lock()
 		defer s.mutex.Unlock()
-		if s.changeCount == changeCount {
-			s.endPass(ErrSuspended)
+		if s.changeCount == changeCount && !s.isOver {
+			act()
 		}
 	})
 }
@@ -293,6 +301,7 @@ func (s *steps) endPass(err error) {
 	s.order.wakeUntil(math.Inf(1))
 	if s.parked != nil {
 		close(s.parked)
+		s.slot.recallAfter(s.grace)
 	}
 }
 

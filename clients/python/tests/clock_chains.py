@@ -1,17 +1,21 @@
 """Tests chains, steps, failure handlers and hooks on a test cluster."""
 
 import asyncio
+import contextvars
 import dataclasses
 import functools
 import logging
+import queue
 import tempfile
+import time
 import unittest
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-from schedd import All, App, JobFailed, JobRun, NewJob, SchedulerError, chain, step
+from schedd import All, App, JobFailed, JobRun, NewJob, SchedulerError, chain, current_task, step
 from schedd.testing import TestCluster
 
 WAIT = timedelta(seconds=60)
@@ -58,6 +62,26 @@ class ChainsTest(unittest.TestCase):
         handle = trial.enqueue()
         self.cluster.advance(days=14)
         self.assertEqual(handle.result(WAIT), ".py 14")
+
+    def test_a_job_that_outlasts_its_pass_takes_up_its_slot_again(self) -> None:
+        states: queue.Queue[str] = queue.Queue()
+
+        @self.app.job
+        def linger() -> None:
+            slot = current_task()._slot
+            assert slot is not None
+            with ThreadPoolExecutor() as pool:
+                pool.submit(contextvars.copy_context().run, step.sleep, "nap", "1000d")
+            give_up = time.monotonic() + WAIT.total_seconds() / 2
+            states.put(slot._state)
+            while slot._state == "lent" and time.monotonic() < give_up:
+                time.sleep(0.01)
+            states.put(slot._state)
+
+        self.cluster.run(self.app)
+        linger.enqueue()
+        seen = [states.get(timeout=WAIT.total_seconds()) for _ in range(2)]
+        self.assertEqual(seen, ["lent", "held"])
 
     def test_a_signal_keeps_its_type_and_a_test_can_skip_to_its_timeout(self) -> None:
         deadline = self.cluster.now + timedelta(days=3)

@@ -149,6 +149,8 @@ class StepFlow:
                 self._order.hurry()
                 for ticket in self._parked:
                     ticket.signal.set()
+                if self._task._slot is not None:
+                    self._task._slot.recall_after(self._order.grace_seconds)
 
     def _wake_watcher(self) -> None:
         """The first of the parked steps watches for the end of the pass."""

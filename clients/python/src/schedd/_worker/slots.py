@@ -4,6 +4,8 @@ It takes the slot back if one of its branches continues after all (CLIENT-61).
 sdk/worker/worker-slots.ts explains the rules.
 """
 
+import asyncio
+import contextlib
 import threading
 from collections.abc import Callable
 from typing import Literal, Optional
@@ -45,6 +47,7 @@ class HeldSlot:
     def __init__(self, lender: SlotLender, handler: str) -> None:
         self._lender = lender
         self._handler = handler
+        self._loop = asyncio.get_running_loop()
         self._state: _State = "held"
         self._listeners: list[Callable[[], None]] = []
 
@@ -69,6 +72,23 @@ class HeldSlot:
     def stop_lending(self) -> None:
         """Makes all later passes of this handler keep their slots."""
         self._lender.keepers.add(self._handler)
+
+    def recall_after(self, seconds: float) -> None:
+        """Ends the loan unless the handler returns in this time.
+
+        Nothing can stop a thread whose pass is over, so a job that hangs or cleans up slowly would
+        otherwise run beside ten others in its slot.
+        """
+        if self._state == "lent":
+            # The loop is closed if the worker has stopped without waiting for this handler.
+            with contextlib.suppress(RuntimeError):
+                self._loop.call_soon_threadsafe(self._loop.call_later, seconds, self._recall)
+
+    def _recall(self) -> None:
+        with self._lender.lock:
+            if self._state == "lent":
+                self.stop_lending()
+                self._become("returning")
 
     def leave(self) -> None:
         with self._lender.lock:
