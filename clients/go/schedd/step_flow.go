@@ -133,8 +133,8 @@ func (j *Job) answerStep(ctx context.Context, given string, kind StepKind, t *ti
 		s.answer(t, err != nil)
 		return err
 	}
-	if refusal := (*Error)(nil); errors.As(err, &refusal) && isNeverValidStep(refusal) {
-		err = newStepError(given, invalidStepType, refusal.Message)
+	if refusal := (*Error)(nil); errors.As(err, &refusal) {
+		err = cmp.Or(convertRefusal(given, refusal), err)
 	}
 	if err != ErrSuspended {
 		_ = s.stop(err)
@@ -401,6 +401,18 @@ func findRule(err error) string {
 
 // An operator can fix these fields, for example by creating a queue, so they are retried.
 var fixableStepField = regexp.MustCompile(`^task\.(queue|target|callbacks|payload)\b`)
+
+// convertRefusal replaces a refusal that no retry would change, and explains that of an older node.
+// It returns nil for any other.
+func convertRefusal(name string, refusal *Error) error {
+	if slices.ContainsFunc(refusal.Violations, func(one Violation) bool { return one.Field == "signalUntil" }) {
+		return errors.New(`WaitForUntil needs a cluster of 0.12.0 or later, after "schedctl cluster finalize"`)
+	}
+	if isNeverValidStep(refusal) {
+		return newStepError(name, invalidStepType, refusal.Message)
+	}
+	return nil
+}
 
 func isNeverValidStep(refusal *Error) bool {
 	if rule := findRule(refusal); rule != "" {

@@ -201,8 +201,7 @@ class StepPlans:
             why = f"its result does not fit: {error}; {fix}"
             raise self.flow.stop(InvalidStep(given, why)) from None
         except SchedulerError as error:
-            is_final = _is_never_valid(error)
-            raise self.flow.stop(InvalidStep(given, error.message) if is_final else error) from None
+            raise self.flow.stop(convert_refusal(given, error)) from None
         except (Exception, AttemptAborted) as error:
             raise self.flow.stop(error) from None
 
@@ -286,6 +285,16 @@ def _build_enqueue_request(name: str, job: object, *, awaits_result: bool) -> Re
         raise InvalidStep(name, "give what job.prepare(…) returns, without named or after")
     task = encode_new_task(job.fields, "")
     return Request("enqueueStep", {"name": name, "task": task, "awaitsResult": awaits_result})
+
+
+def convert_refusal(name: str, error: SchedulerError) -> Exception:
+    """Replaces a refusal that no retry would change, and explains that of an older node."""
+    if any(one.field == "signalUntil" for one in error.violations):
+        when = 'after "schedctl cluster finalize"'
+        return RuntimeError(
+            f"a time as a wait's timeout needs a cluster of 0.12.0 or later, {when}"
+        )
+    return InvalidStep(name, error.message) if _is_never_valid(error) else error
 
 
 def _is_never_valid(error: SchedulerError) -> bool:
