@@ -6,7 +6,7 @@ import sys
 import unittest
 
 PROGRAM = """
-import logging, os, sys
+import logging, logging.handlers, os, sys
 from schedd._jobs.console_log import log_to_console
 
 def add(name, handler, level=0):
@@ -14,16 +14,25 @@ def add(name, handler, level=0):
     logging.getLogger(name).addHandler(handler)
     return handler
 
+def add_prefix(record):
+    record.msg = "<prefix>" + record.msg
+    return True
+
 add("console", logging.StreamHandler(sys.stdout))
 add("device", logging.StreamHandler(open(os.dup(2), "w")))
 add("file", logging.FileHandler(os.devnull))
 add("null", logging.NullHandler())
 add("strict", logging.StreamHandler(), logging.ERROR)
 add("filtered", logging.StreamHandler()).addFilter(lambda _: False)
+add("prefixed", logging.StreamHandler()).addFilter(add_prefix)
 log_to_console()
+# Like the attempt's log, this handler comes after the worker's own.
+stored = add("", logging.handlers.BufferingHandler(100))
 for name in sys.argv[1:]:
     logging.getLogger(name).info("<%s>", name)
 logging.getLogger("plain").debug("<debug>")
+logging.getLogger("prefixed").info("text")
+assert stored.buffer[-1].msg == "<prefix>text", stored.buffer[-1].msg
 """
 
 

@@ -1,5 +1,6 @@
 """Makes the worker's command print the log lines that its application does not print itself."""
 
+import copy
 import logging
 import os
 import sys
@@ -24,7 +25,8 @@ def _is_printed_elsewhere(record: logging.LogRecord, own: logging.Handler) -> bo
     while logger is not None:
         for handler in logger.handlers:
             is_console = handler is not own and _writes_to_console(handler)
-            if is_console and record.levelno >= handler.level and handler.filter(record):
+            # A filter may edit its record, and the attempt's log must not show that edit twice.
+            if is_console and record.levelno >= handler.level and handler.filter(copy.copy(record)):
                 return True
         logger = logger.parent
     return False
