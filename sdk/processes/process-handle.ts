@@ -50,6 +50,8 @@ interface RunningAttempt extends PassedAttempt {
   timedFromMs: number
   /** When the attempt no longer keeps its process from being killed. */
   killAtMs: number
+  /** The abort that has set `killAtMs`. */
+  killCause?: AbortCause
   /** The functions that end its running steps, by their names. */
   readonly steps: Map<string, () => void>
 }
@@ -102,11 +104,17 @@ export class ProcessHandle {
   /** Runs one attempt, or the attempts of one batch. */
   run(passed: readonly PassedAttempt[]): void {
     const timedFromMs = monotonicMs()
+    // The program has done without that port, so it does not explain a crash of these jobs.
+    this.#takenPort = undefined
     this.#send({ type: 'run', assignments: passed.map(({ attempt }) => attempt.assignment) })
     for (const one of passed) {
       const running = { ...one, timedFromMs, killAtMs: Infinity, steps: new Map() }
       this.#attempts.set(one.attempt.name, running)
-      one.attempt.watch.signal.addEventListener('abort', () => this.#abort(running))
+      const abort = (cause?: AbortCause): void => this.#abort(running, cause)
+      one.attempt.watch.signal.addEventListener('abort', () =>
+        abort(one.attempt.abortReason?.cause),
+      )
+      one.attempt.onLaterAbort = abort
     }
   }
 
@@ -201,7 +209,6 @@ export class ProcessHandle {
     const { settings, logInfo, onIdle } = this.#owner
     this.#attempts.delete(running.attempt.name)
     this.jobCount += 1
-    this.#takenPort = undefined
     this.#settle(running, outcome)
     if (!this.isReady) return
     this.#scheduleKill()
@@ -219,9 +226,8 @@ export class ProcessHandle {
     settle(outcome)
   }
 
-  #abort(running: RunningAttempt): void {
+  #abort(running: RunningAttempt, cause: AbortCause | undefined): void {
     const { attempt, timedFromMs } = running
-    const cause = attempt.abortReason?.cause
     if (cause === undefined || !this.isReady || !this.#attempts.has(attempt.name)) return
     this.#send({ type: 'abort', attempt: attempt.name, cause })
     // A stopping worker decides itself how long it waits, and then calls `close`.
@@ -229,7 +235,11 @@ export class ProcessHandle {
     // A lost lease is no reason to kill. The cluster may only be unreachable, and then still
     // accepts the job's success. But it cannot announce the timeout either, so we time that.
     const timeoutAtMs = cause === 'LEASE_LOST' ? timedFromMs + attempt.timeoutMs : 0
-    running.killAtMs = Math.max(monotonicMs(), timeoutAtMs) + this.#owner.settings.killAfterMs
+    const killAtMs = Math.max(monotonicMs(), timeoutAtMs) + this.#owner.settings.killAfterMs
+    // A later abort can only bring the kill forward, as a cancel after an outage does.
+    if (killAtMs >= running.killAtMs) return
+    running.killAtMs = killAtMs
+    running.killCause = cause
     this.#scheduleKill()
   }
 
@@ -301,8 +311,8 @@ export class ProcessHandle {
     return how
   }
 
-  #buildFailure({ attempt, report }: RunningAttempt, how: string): ReportedOutcome {
-    const aborted = attempt.abortReason?.cause
+  #buildFailure({ attempt, report, killCause }: RunningAttempt, how: string): ReportedOutcome {
+    const aborted = killCause ?? attempt.abortReason?.cause
     if (this.#killedFor === undefined) {
       const error = createError('ProcessCrashed', `the job's process ${how}`, this.#uncaught?.stack)
       attempt.notifyHandlerError(report.failed, error)

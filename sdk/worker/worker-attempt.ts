@@ -129,6 +129,8 @@ export class WorkerAttempt {
   ownDeadline: LeaseDeadline | undefined
   private onOverdue: Reporting['overdue'] | undefined
   private overdueTimer: NodeJS.Timeout | undefined
+  /** Hears of each abort after the first, which the signal can no longer announce. */
+  onLaterAbort: ((cause: AbortCause) => void) | undefined
   /** The attempt's log and progress. It is created when the handler first uses either. */
   output: AttemptOutput | undefined
 
@@ -200,7 +202,7 @@ export class WorkerAttempt {
   }
 
   abort(cause: AbortCause): void {
-    if (this.isAborted) return
+    if (this.isAborted) return this.onLaterAbort?.(cause)
     const reason = new AttemptAborted(cause)
     const { onOverdue } = this
     if (onOverdue !== undefined) {

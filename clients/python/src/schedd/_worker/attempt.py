@@ -55,6 +55,7 @@ RELEASED = Outcome("release", {})
 logger = get_logger("schedd.worker")
 
 _ENDED = ("STALE_LEASE", "SESSION_NOT_FOUND", "TASK_NOT_FOUND")
+_UNWANTED = ("CANCELLED", "TERMINATED", "REPLACED")
 _STOP_REASONS: dict[str, AbortCause] = {
     "REVOCATION_REASON_CANCELLED": "CANCELLED",
     "REVOCATION_REASON_TERMINATED": "TERMINATED",
@@ -178,7 +179,13 @@ class WorkerAttempt:
         await self._report_end(RELEASED)
 
     def abort(self, cause: AbortCause) -> None:
-        if self._task._stop.cause is not None or (self._handling and self._handling.done()):
+        if self._handling and self._handling.done():
+            return
+        earlier = self._task._stop.cause
+        if earlier is not None:
+            # A lost lease gets no process killed before the timeout, but a later cancel must.
+            if self._context.kills_handlers and earlier == "LEASE_LOST" and cause in _UNWANTED:
+                self._task._stop.set(cause)
             return
         self._task._stop.set(cause)
         if self._handling is not None:

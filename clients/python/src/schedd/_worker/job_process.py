@@ -148,7 +148,8 @@ class _Server:
 
     def _abort(self, abort: messages.Abort) -> None:
         task, handling = self._attempts.get(abort.key, (None, None))
-        if task is not None and handling is not None and not handling.done():
+        # A second abort must not interrupt the cleanup that the first has begun.
+        if task is not None and task._stop.cause is None and handling and not handling.done():
             task._stop.set(abort.cause)
             handling.cancel()
 
