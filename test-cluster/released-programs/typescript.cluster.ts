@@ -17,6 +17,7 @@ const copied = [
   '{package,tsconfig}.json',
   '{base,examples,proto,sdk,testkit}',
   'docs/guides/billing.md',
+  'scripts/testing/{fast-check,seeds}.ts',
   billingTest,
 ]
 const entryFiles = ['{sdk,sdk/receiver,testkit}/index.ts', 'sdk/frameworks/{hono,nestjs,next}.ts']
@@ -25,7 +26,7 @@ const entryFiles = ['{sdk,sdk/receiver,testkit}/index.ts', 'sdk/frameworks/{hono
  * messages that it sends to a scripted node, or they import parts of the server.
  */
 const publicTests = [
-  'testkit/!(main|deploy-model|deploy-orders|input-forms).test.ts',
+  'testkit/!(main|deploy-model|deploy-orders|input-forms|settled-letters).test.ts',
   'sdk/{bulk-checks,worker-dedupe,frameworks/frameworks,jobs/job,receiver/postgres-store}.test.ts',
   billingTest,
 ]
