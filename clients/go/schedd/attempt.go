@@ -8,6 +8,7 @@ import (
 	"maps"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -145,7 +146,11 @@ func (a *attempt) run(values context.Context) {
 
 	var outcome report
 	ended := make(chan struct{})
-	defer context.AfterFunc(ctx, func() { a.watchOverdue(context.Cause(ctx), ended) })()
+	warn := sync.OnceFunc(func() { a.warnIfTimedOut(context.Cause(ctx)) })
+	defer context.AfterFunc(ctx, func() {
+		warn()
+		a.watchOverdue(context.Cause(ctx), ended)
+	})()
 	go func() {
 		defer close(ended)
 		defer a.job.steps.slot.leave()
@@ -160,6 +165,8 @@ func (a *attempt) run(values context.Context) {
 	}
 	select {
 	case <-ended:
+		// A test may read its log as soon as the job has ended, so the warning must be written by then.
+		warn()
 		a.deliver(ctx, outcome)
 		return
 	case <-timedOut:
@@ -187,14 +194,21 @@ func (a *attempt) giveUp(handling context.Context, failed object) {
 	}
 }
 
+// warnIfTimedOut logs a timeout. Otherwise nobody would hear of a handler that ignores its context and
+// succeeds.
+func (a *attempt) warnIfTimedOut(cause error) {
+	if cause == ErrAttemptTimedOut {
+		const format = "schedd worker: task %s has outlasted its timeout. %s"
+		a.worker.config.logger().Warn(fmt.Sprintf(format, a.taskID, a.describeTimeout()))
+	}
+}
+
 // watchOverdue reports a handler that ignores the end of its context, and counts it until it
 // returns.
 func (a *attempt) watchOverdue(cause error, ended <-chan struct{}) {
 	advice := ""
 	if cause == ErrAttemptTimedOut {
 		advice = ". " + a.describeTimeout()
-		// Without this warning, nobody would hear of a handler that ignores its context and succeeds.
-		a.worker.config.logger().Warn(fmt.Sprintf("schedd worker: task %s has outlasted its timeout%s", a.taskID, advice))
 	}
 	select {
 	case <-ended:

@@ -168,6 +168,7 @@ func logs(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 		`true 0 LOG_LEVEL_ERROR gave up why="the attempt took longer than the task allows" all="[a: file already closed]"]`)
 	logged := process.String()
 	expect(t, []bool{strings.Contains(logged, "opened"), strings.Contains(logged, `"gave up" task=s attempt=1`)}, "[false true]")
+	expect(t, strings.Contains(logged, "The job slow may take 2s: if it needs longer, raise the job's Timeout"), "true")
 }
 
 func batches(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
