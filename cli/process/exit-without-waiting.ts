@@ -7,7 +7,12 @@ import { existsSync } from 'node:fs'
 
 export function exitWithoutWaiting(code: number): never {
   const { execPath } = process
-  if (existsSync(execPath))
-    process.execve?.(execPath, [execPath, '-e', `process.exit(${code})`], {})
+  if (process.execve !== undefined && existsSync(execPath)) {
+    // A log that goes to a file or a terminal writes its last lines in this event.
+    process.emit('exit', code)
+    // Node.js may need LD_LIBRARY_PATH to start, but it must not load the operator's agents again.
+    const env = { ...process.env, NODE_OPTIONS: '' }
+    process.execve(execPath, [execPath, '-e', `process.exit(${code})`], env)
+  }
   process.exit(code)
 }
