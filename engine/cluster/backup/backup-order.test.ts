@@ -53,6 +53,19 @@ test('manual backups of earlier releases go by date, unless that is in the futur
   assertOrder(backup(3, 30), backup(720, 20, { scheduleId: 'a' }))
 })
 
+test('a second restore under one name is newer than the first, although both have one founding', () => {
+  const restored = (hour: number, index: number, more: Partial<Manifest> = {}): Manifest =>
+    backup(hour, 2 ** 32 + index, { foundedMs: 0, ...more })
+  assertOrder(restored(9, 5), restored(8, 900))
+  assertOrder(
+    restored(9, 5, { scheduleId: 'b' }),
+    restored(8, 900),
+    restored(1, 5, { scheduleId: 'a' }),
+  )
+  assertOrder(restored(9, 5), restored(1, 900, { scheduleId: 'a' }))
+  assertOrder(restored(3, 30), restored(720, 20))
+})
+
 test('a wrong date does not hide the cluster that was restored from it', () => {
   const restored = backup(9, 2 ** 32 + 50, { clusterName: 'prod2' })
   assertOrder(restored, backup(2, 30, { foundedMs: 0 }), backup(50, 20, { foundedMs: 0 }))

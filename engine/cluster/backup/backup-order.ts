@@ -22,13 +22,15 @@ export const isInFuture = (ms: number, nowMs: number): boolean => ms > nowMs + n
  */
 export const positionOf = ({ parts }: Manifest): number => parts[0]?.index ?? 0
 
+const generationOf = (backup: Manifest): number =>
+  Math.floor(positionOf(backup) / generationIndexes)
+
 /** Sorts backups newest first. Those of one cluster stay together. */
 export function sortNewestFirst(backups: readonly Manifest[], nowMs: number): Manifest[] {
   const histories = divideIntoHistories(backups, nowMs).map((history) => {
     const sorted = history.toSorted(compareByLog)
     return { sorted, newest: sorted[0] as Manifest }
   })
-  const generationOf = (backup: Manifest) => Math.floor(positionOf(backup) / generationIndexes)
   // A cluster that was lost under a fast clock must not hide the one that was restored from it.
   const dateOf = (newest: Manifest): number =>
     isInFuture(newest.createdMs, nowMs) &&
@@ -82,12 +84,16 @@ export function mayBeOfOneCluster(a: Manifest, b: Manifest): boolean {
  * Returns whether the log may overrule the dates of a manual backup and another one.
  *
  * A backup that is dated later but is earlier in the log has two explanations: a clock was wrong,
- * or the cluster was created again under its name. If both backups are of releases that did not
- * record the founding, only a date in the future shows which. Otherwise the date decides, as it did
- * in those releases, so that a dead cluster's long log does not hide its successor.
+ * or the cluster was created again under its name. The time of the founding normally shows which.
+ * But earlier releases did not record it. And a restored cluster takes it from its backup, so an
+ * operator who discards one restore and repeats it gets two clusters with the same founding. In
+ * these cases the date decides, unless it is in the future, so that a dead cluster's long log does
+ * not hide its successor.
  */
 export function mayBlameClock(earlier: Manifest, later: Manifest, nowMs: number): boolean {
-  return (earlier.foundedMs ?? later.foundedMs) !== undefined || isInFuture(later.createdMs, nowMs)
+  const hasOwnFounding =
+    (earlier.foundedMs ?? later.foundedMs) !== undefined && generationOf(later) === 0
+  return hasOwnFounding || isInFuture(later.createdMs, nowMs)
 }
 
 /**
