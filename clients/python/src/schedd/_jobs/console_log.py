@@ -25,11 +25,21 @@ def _is_printed_elsewhere(record: logging.LogRecord, own: logging.Handler) -> bo
     while logger is not None:
         for handler in logger.handlers:
             is_console = handler is not own and _writes_to_console(handler)
-            # A filter may edit its record, and the attempt's log must not show that edit twice.
-            if is_console and record.levelno >= handler.level and handler.filter(copy.copy(record)):
+            if is_console and record.levelno >= handler.level and _passes_filters(handler, record):
                 return True
         logger = logger.parent
     return False
+
+
+def _passes_filters(handler: logging.Handler, record: logging.LogRecord) -> bool:
+    """Asks the filters of a handler that has already seen this record, and may have edited it."""
+    try:
+        # The attempt's log must not show an edit twice, so they get a copy.
+        return bool(handler.filter(copy.copy(record)))
+    except Exception:
+        # A filter that replaces a request with its path fails on its own edit. The exception would
+        # otherwise reach the job that is logging.
+        return True
 
 
 def _writes_to_console(handler: logging.Handler) -> bool:
