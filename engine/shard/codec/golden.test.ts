@@ -234,7 +234,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
     workers.workerGrant,
     { ...workers.workerGrant, mayOverrun: true },
   ],
-  TouchLeases: [workers.touched, workers.timedOut, workers.stopping],
+  TouchLeases: [workers.touched, workers.timedOut, workers.stopping, workers.overrunning],
   ExpireTasks: [{ type: 'ExpireTasks', keys: ['default/a'] }],
   SaveStep: [savedStep],
   BlameStep: [blamedStep],

@@ -93,6 +93,7 @@ export function workerLeases(lease: Lease | undefined): Lease[] {
     // `expiresAtMs` occurs only in responses between nodes.
     { ...held, expiresAtMs },
     { ...held, overrun: 'BEGUN' },
+    { ...held, overrun: 'BEGUN', overrunPeriod: 6 },
   ]
 }
 
@@ -153,4 +154,9 @@ export const stopping: typeof touched = {
 export const timedOut: typeof touched = {
   ...touched,
   items: [{ task: 12, token: 345, started: false, hasTimedOut: true }],
+}
+
+export const overrunning: typeof touched = {
+  ...touched,
+  items: [{ task: 12, token: 345, started: false, overrunPeriod: 6 }],
 }
