@@ -123,3 +123,25 @@ test('a job that sleeps after a race says when that sleep ends', async (t) => {
   await clock.advance('2m')
   assert.deepEqual((await client.getTask(id)).steps?.sleepEndTime, until)
 })
+
+test('a step that was a generator function runs after its repair and a redrive', async (t) => {
+  const effects: string[] = []
+  let send: () => unknown = async function* () {
+    yield effects.push('sent')
+  }
+  const mail = job('mail', {
+    async run(_: void, { step }) {
+      await step.run('send', send)
+    },
+  })
+  const { client, clock } = await working(t, mail)
+  const { id } = await mail.enqueue()
+  await clock.advance('1m')
+  const { state, lastError } = await client.getTask(id)
+  send = () => effects.push('sent')
+  await client.retryTask(id)
+  await clock.advance('1m')
+  const { state: repaired } = await client.getTask(id)
+  assert.deepEqual([state, repaired, effects], ['FAILED', 'COMPLETED', ['sent']])
+  assert.match(lastError?.message ?? '', /send is invalid: its function is a generator function/)
+})

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto'
 import { monotonicMs, type StartTimer, startTimer } from '../base/clock.ts'
 import type { SchedulerError } from '../base/errors.ts'
+import { generatorText, isGeneratorFunction } from '../base/generator-functions.ts'
 import { describeThrown, readProperty, toTestable } from '../base/thrown-values.ts'
 import { wireDuration, wireTime } from '../base/wire-values.ts'
 import type { SchedulerClient } from '../client.ts'
@@ -264,6 +265,8 @@ export class StepRunner implements Steps {
     attemptNumber: number,
     work: (step: RunningStep) => unknown,
   ): Promise<string | typeof unsettled> {
+    // A generator would be stored as an unusable result, and a redrive would then skip the step.
+    if (isGeneratorFunction(work)) throw new InvalidStep(name, `its function ${generatorText}`)
     const hash = createHash('sha256').update(`${this.#assigned?.stepScope}\n${name}`)
     const { lastAttempt } = this.#context
     const step = { idempotencyKey: hash.digest('hex').slice(0, 32), attemptNumber, lastAttempt }

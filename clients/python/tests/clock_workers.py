@@ -34,6 +34,7 @@ from schedd import (
     chain,
     current_task,
     in_job,
+    step,
 )
 from schedd.testing import TestCluster
 
@@ -360,6 +361,28 @@ class WorkersTest(unittest.TestCase):
         with Worker(self.app.client, {"bare": handle}, queues=[self.name]):
             bare = tasks.create(worker="bare", queue=self.name)
             self.assertEqual(tasks.wait(bare.task_id).state, "FAILED")
+
+    def test_a_generator_step_runs_after_its_repair_and_a_redrive(self) -> None:
+        effects: list[str] = []
+
+        def stream() -> Any:
+            effects.append("sent")
+            yield
+
+        versions: list[Any] = [stream]
+
+        @self.app.job
+        def mail() -> None:
+            step.run("send", versions[-1])
+
+        handle = mail.enqueue()
+        self.work()
+        failure = self.failure_of(handle)
+        versions.append(lambda: effects.append("sent"))
+        self.app.client.tasks.retry(handle.id)
+        handle.result(WAIT)
+        self.assertEqual(effects, ["sent"])
+        self.assertIn("its function is a generator function", failure.message)
 
     def test_waits_leave_room_to_enqueue_and_all_get_their_results(self) -> None:
         job = self.app.job(name="awaited")(lambda: "done")

@@ -7,6 +7,12 @@ import inspect
 
 from schedd._outcomes import NonRetryableError
 
+# This completes a sentence whose subject is the function.
+GENERATOR_TEXT = (
+    "is a generator function, so calling it would run none of its code: "
+    "use an ordinary function, which may loop over the generator"
+)
+
 
 def is_generator_function(handler: object) -> bool:
     """An ordinary function that returns a generator has run, and does not count."""
@@ -16,7 +22,4 @@ def is_generator_function(handler: object) -> bool:
 
 def refuse_generator(handler: object, what: str = "the handler") -> None:
     if is_generator_function(handler):
-        raise NonRetryableError(
-            f"{what} is a generator function, so calling it would run none of its code: "
-            "use an ordinary function, which may loop over the generator"
-        )
+        raise NonRetryableError(f"{what} {GENERATOR_TEXT}")

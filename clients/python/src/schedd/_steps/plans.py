@@ -13,6 +13,7 @@ from schedd._batch import encode_new_task
 from schedd._clock import monotonic
 from schedd._durations import WaitEnd, parse_duration
 from schedd._errors import SchedulerError
+from schedd._generators import GENERATOR_TEXT, is_generator_function
 from schedd._jobs.annotations import resolve_annotations
 from schedd._jobs.codecs import Codec, TypeMismatch, build_codec
 from schedd._jobs.producer import JobCall
@@ -90,6 +91,9 @@ class StepPlans:
         codec = _build_result_codec(name, work.func)
         if stored is not None and stored.state == "COMPLETED":
             return codec.load(parse_json(stored.result.encode()), "")
+        # A generator would be stored as an unusable result, and a redrive would then skip the step.
+        if is_generator_function(work.func):
+            raise InvalidStep(name, f"its function {GENERATOR_TEXT}")
         key = hashlib.sha256(f"{self._task._assignment.step_scope}\n{name}".encode()).hexdigest()
         step = RunningStep(name, key[:32], stored.attempt_count + 1 if stored else 1)
         began = monotonic()
