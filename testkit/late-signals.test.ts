@@ -56,6 +56,7 @@ test('SIGNAL-4: a late callback repairs its job in every kind of redrive, which 
 
   for (const id of [...ids, called]) assert.match(await send(id, 'settled', 'first'), stored)
   assert.match(await send('redriven', 'settled', 'first'), stored, 'a retry hears the same')
+  assert.match(await send(called, 'settled', 'first'), /redrive its caller caller instead/)
   assert.equal(await send('redriven', 'settled'), 'REPEATED')
   await clock.advance('1h')
   assert.equal(await stateOf('redriven'), 'FAILED')

@@ -18,7 +18,7 @@ export const taskSignalCommand = command({
     const codes = response.warnings.map(({ code }) => code)
     const summaries: Readonly<Record<string, string>> = {
       SIGNAL_OUTCOME_DELIVERED: codes.includes('REDRIVE_NEEDED')
-        ? `gets the signal ${name} after "schedctl dlq redrive ${taskId}"`
+        ? `gets the signal ${name} after a redrive`
         : `has got the signal ${name}`,
       SIGNAL_OUTCOME_REPEATED: `already had the signal ${name}, whose first value stays`,
       SIGNAL_OUTCOME_TOO_LATE: `did not get the signal ${name}: the wait or the job had ended`,

@@ -14,6 +14,7 @@ import {
   commandBytes,
   deadlineOf,
   type Located,
+  readShard,
 } from '../request/shard-calls.ts'
 import { toStepError } from '../request/step-refusals.ts'
 import type { Warning } from '../request/warnings.ts'
@@ -52,7 +53,8 @@ export const signalMethods: Methods<'TaskService', TaskContext> = {
     const { outcomes } = await context.router.call(shard, 'write', write, deadlineOf(context, call))
     const { signal, signalledTask, signalNote } = requireAccepted(outcomes[0], key)
     const warnings = warnOfReplacedSignals('task_id', signalledTask)
-    if (signalNote === 'NEEDS_REDRIVE') warnings.push(warnOfNeededRedrive(key))
+    if (signalNote === 'NEEDS_REDRIVE')
+      warnings.push(warnOfNeededRedrive(key, await findCallerKey(context, job, call)))
     else if (signalNote === 'EARLY_FOR_PARENT')
       warnings.push(...(await checkChildren(context, job, name, call)))
     else if (signalNote !== undefined) warnings.push(warnOfLateSignal(signalNote))
@@ -61,6 +63,22 @@ export const signalMethods: Methods<'TaskService', TaskContext> = {
       warnings,
     }
   },
+}
+
+async function findCallerKey(
+  context: TaskContext,
+  { shard, key }: Located,
+  call: CallContext,
+): Promise<string | undefined> {
+  try {
+    const { tasks } = await readShard(context, shard, { tasks: [key] }, call)
+    const link = tasks[0]?.extra?.family?.link
+    return link?.stage === 'called' ? link.parentKey : undefined
+  } catch (error) {
+    // The signal is stored, so its sender must not be told that the call has failed.
+    if (error instanceof SchedulerError) return undefined
+    throw error
+  }
 }
 
 /** Warns if the sender has named a chain, a group or a caller instead of the child that waits. */

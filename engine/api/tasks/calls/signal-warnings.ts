@@ -47,10 +47,18 @@ export function warnOfLateSignal(cause: LateSignalCause): Warning {
   return { code: 'SIGNAL_TOO_LATE', field: 'name', message: causesOfLateness[cause] }
 }
 
-export function warnOfNeededRedrive(key: string): Warning {
-  const message =
-    `the signal is stored, but ${idOf(key)} is a dead letter and gets it only after a redrive; ` +
-    'redrive it without a new idempotency key, so that it keeps its finished steps'
+/**
+ * A caller may have caught the job's failure and refunded the order. A redrive that names the
+ * called job would ship that order all the same (STEP-11), so the advice is to repair the caller.
+ */
+export function warnOfNeededRedrive(key: string, callerKey: string | undefined): Warning {
+  const advice =
+    callerKey === undefined
+      ? 'redrive it without a new idempotency key, so that it keeps its finished steps'
+      : `redrive its caller ${idOf(callerKey)} instead, without a new idempotency key, but ` +
+        'neither job if the caller has caught the failure and undone its work'
+  const what = `${idOf(key)} is a dead letter and gets it only after a redrive`
+  const message = `the signal is stored, but ${what}; ${advice}`
   return { code: 'REDRIVE_NEEDED', field: 'task_id', message }
 }
 
