@@ -164,7 +164,10 @@ async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promis
     for (const { taskId, token } of ledger.listPasses()) {
       const { state, endTime } = tasks.find((task) => task.taskId === taskId) ?? {}
       const mayRun = !endTime && token === lastTokens.get(taskId)
+      const violationCount = violations.size
       if (state !== 'TASK_STATE_CANCELLED' && !mayRun) ledger.checkUndisturbed(taskId, token)
+      if (violations.size > violationCount)
+        violations.add(await describeAttempt(table.stage, taskId, token))
     }
   }
 
@@ -173,6 +176,14 @@ async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promis
   await operator.enqueue({ taskId: 'stalling' }, [long])
   await operator.heal()
   assert.deepEqual([...violations], [])
+}
+
+/** A pass that a timeout or a refused step has cut short looks like one that was held up. */
+async function describeAttempt(stage: Stage, taskId: string, token: number): Promise<string> {
+  const { attempts } = await stage.call('ListAttempts', { taskId })
+  const attempt = attempts.find(({ leaseToken }) => Number(leaseToken) === token)
+  const { outcome, error, grantTime, endTime } = attempt ?? {}
+  return `the attempt of ${taskId}: ${JSON.stringify({ outcome, error, grantTime, endTime })}`
 }
 
 async function stall(worker: ChildProcess): Promise<void> {
