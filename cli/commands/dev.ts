@@ -38,9 +38,9 @@ export function registerDev(program: Command): void {
 }
 
 async function dev(options: DevOptions): Promise<number> {
-  const nodes = Number(options.nodes)
+  const askedNodes = Number(options.nodes)
   const port = Number(options.port)
-  if (![1, 3, 5].includes(nodes))
+  if (![1, 3, 5].includes(askedNodes))
     return reportUsageError(`--nodes must be 1, 3 or 5, not ${options.nodes}`)
   if (!Number.isInteger(port) || port < 1024 || port > 65_000) {
     return reportUsageError(`--port must be 1024 to 65000, not ${options.port}`)
@@ -48,11 +48,14 @@ async function dev(options: DevOptions): Promise<number> {
   const { ProcessCluster } = await import('../local-cluster/index.ts')
   const directory = resolve(options.directory)
   const known = existsSync(join(directory, 'node-1', 'data', 'node.json'))
+  const earlier = known ? readEarlierSize(directory, askedNodes) : undefined
+  // Two empty nodes would found a second cluster of the same name beside the single one.
+  const nodes = earlier?.nodes === 1 ? 1 : askedNodes
   // Ctrl-C should not wait long for a receiver that sits at a breakpoint.
   const timing = { stopTimeoutMs: 3_000 }
   const cluster = await ProcessCluster.create({
     nodes,
-    shards: known ? readEarlierShardCount(directory, nodes) : undefined,
+    shards: earlier?.shards,
     directory,
     basePort: port,
     name: 'dev',
@@ -63,6 +66,8 @@ async function dev(options: DevOptions): Promise<number> {
   }
   say(`schedd dev: ${nodes} ${nodes === 1 ? 'node' : 'nodes'}, data in ${options.directory}`)
   say(known ? 'found the data of an earlier run' : 'starting with empty data directories')
+  if (nodes !== askedNodes)
+    say(`warning: that run had one node; for ${askedNodes} nodes, give another --directory`)
   const ended = untilInterrupted()
   try {
     const isInterrupted = await Promise.race([cluster.start(), ended.then(() => true)])
@@ -115,14 +120,19 @@ async function dev(options: DevOptions): Promise<number> {
 }
 
 /** A cluster keeps its number of shards for life. Before 0.8.0, a single node got only one. */
-function readEarlierShardCount(directory: string, nodes: number): number | undefined {
+function readEarlierSize(
+  directory: string,
+  nodes: number,
+): { nodes: number; shards: number } | undefined {
   const path = join(directory, 'node-1', 'schedd.json')
   try {
-    return (JSON.parse(readFileSync(path, 'utf8')) as { cluster: { shards: number } }).cluster
-      .shards
+    const { cluster } = JSON.parse(readFileSync(path, 'utf8')) as {
+      cluster: { nodes: unknown[]; shards: number }
+    }
+    return { nodes: cluster.nodes.length, shards: cluster.shards }
   } catch {
     // Earlier versions did not need this file to open their data.
-    return nodes === 1 ? 1 : undefined
+    return nodes === 1 ? { nodes, shards: 1 } : undefined
   }
 }
 

@@ -14,12 +14,20 @@ import { claimPorts } from './dev-ports.ts'
 const program = join(import.meta.dirname, '../../cli/main.ts')
 
 /** Runs `dev` until it is ready, and returns its cluster's number of shards. */
-async function countShards(t: TestContext, port: number, directory: string): Promise<number> {
-  const where = ['--nodes', '1', '--port', `${port}`, '--directory', directory]
+async function countShards(
+  t: TestContext,
+  port: number,
+  directory: string,
+  nodes = '1',
+): Promise<number> {
+  const where = ['--nodes', nodes, '--port', `${port}`, '--directory', directory]
   const dev = spawn(process.execPath, [program, 'dev', ...where])
   const ended = once(dev, 'exit')
   t.after(() => dev.kill())
-  for await (const line of createInterface(dev.stdout)) if (line.startsWith('Ctrl-C')) break
+  for await (const line of createInterface(dev.stdout)) {
+    if (line.startsWith('schedd dev:')) assert.match(line, / 1 node,/)
+    if (line.startsWith('Ctrl-C')) break
+  }
   const client = new SchedulerClient({ endpoints: [`127.0.0.1:${port}`] })
   const { shardCount } = await client.clusterStatus().finally(() => client.close())
   dev.kill()
@@ -27,11 +35,11 @@ async function countShards(t: TestContext, port: number, directory: string): Pro
   return shardCount
 }
 
-test('a single node gets sixteen shards, and keeps them at its next start', async (t) => {
+test('a single node gets sixteen shards, and stays as it is at its next start', async (t) => {
   const port = await claimPorts(t)
   const directory = join((await clusterFor(t)).directory, 'new')
   assert.equal(await countShards(t, port, directory), 16)
-  assert.equal(await countShards(t, port, directory), 16)
+  assert.equal(await countShards(t, port, directory, '3'), 16)
 })
 
 test('a directory with one shard opens, and a demo whose tasks it refuses ends', async (t) => {
