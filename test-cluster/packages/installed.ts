@@ -19,7 +19,7 @@ export async function startDev(application: Application): Promise<DevCluster> {
   const output = await started.says(/Ctrl-C stops everything/)
   const dashboard = /dashboard (\S+)/.exec(output)?.[1] ?? ''
   const page = await (await fetch(dashboard)).text()
-  const files = [...page.matchAll(/(?:src|href)="(\/[^"]+)"/g)].map(([, path = '']) => path)
+  const files = [...page.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path = '']) => path)
   assert.ok(files.some((path) => path.includes('.js')))
   for (const path of [...files, '/v1/openapi.json']) {
     const response = await fetch(new URL(path, dashboard))
