@@ -131,7 +131,7 @@ func (j *Job) Parallel(ctx context.Context, branches ...func(ctx context.Context
 		return errNoWorker
 	}
 	outer, goroutine := j.steps.locate(ctx)
-	if outer.isHalted.Load() {
+	if outer.isHaltedFor(goroutine) {
 		return ErrSuspended
 	}
 	errs := make([]error, len(branches))

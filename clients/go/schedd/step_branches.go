@@ -10,6 +10,7 @@ import (
 	"math"
 	"runtime"
 	"strconv"
+	"sync"
 	"sync/atomic"
 )
 
@@ -20,11 +21,21 @@ type branch struct {
 	parent    *branch
 	goroutine uint64
 	isHalted  atomic.Bool
+	// started holds the ids of the goroutines that have taken a step in it before it halted.
+	started sync.Map
 	// isJoined means that its call of Job.Parallel has returned.
 	isJoined atomic.Bool
 	isInStep bool
 	// isNested means that it runs inside a step's function, but with the handler's context.
 	isNested bool
+}
+
+// isHaltedFor returns whether the goroutine may take no more steps in this branch. A branch of
+// Job.Parallel that sleeps does not hold up the goroutines that it had started (CLIENT-47). An unknown
+// one may have been started after the sleep, by code that has ignored ErrSuspended.
+func (b *branch) isHaltedFor(goroutine uint64) bool {
+	_, isEarlier := b.started.Load(goroutine)
+	return b.isHalted.Load() && !isEarlier
 }
 
 // follows returns whether this branch always comes to its steps after those of the earlier one.
@@ -55,6 +66,9 @@ func (s *steps) locate(ctx context.Context) (*branch, uint64) {
 			s.order.wakeUntil(math.Inf(1))
 		}
 		s.order.hasGoroutines, s.order.mayHaveBranches = true, true
+		if own != &s.root && !own.isHalted.Load() {
+			own.started.Store(id, true)
+		}
 	}
 	return own, id
 }

@@ -202,7 +202,7 @@ func (s *steps) begin(t *ticket) bool {
 	defer s.mutex.Unlock()
 	t.turn, t.isAlone = s.order.turn, s.order.openCount == 0
 	s.order.openCount++
-	if s.isOver || t.branch.isHalted.Load() {
+	if s.isOver || t.branch.isHaltedFor(t.goroutine) {
 		return false
 	}
 	s.busy.Add(1)
@@ -235,6 +235,7 @@ func (s *steps) halt(own *branch, goroutine uint64) error {
 		return s.stop(ErrSuspended)
 	}
 	if own != &s.root && goroutine == own.goroutine {
+		s.awaitClaims()
 		own.isHalted.Store(true)
 		return ErrSuspended
 	}
@@ -251,6 +252,17 @@ func (s *steps) halt(own *branch, goroutine uint64) error {
 		s.waitForEnd(s.parked)
 	}
 	return ErrSuspended
+}
+
+// awaitClaims gives a goroutine that a halting branch has just started the time to ask for its stored
+// steps (CLIENT-62). The other branches of Job.Parallel run meanwhile, and soon claim their own.
+func (s *steps) awaitClaims() {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	deadline := time.Now().Add(s.order.startPatience)
+	for !s.isOver && s.hasUnclaimedWork() && time.Now().Before(deadline) {
+		s.pause(nil, time.After(2*time.Millisecond))
+	}
 }
 
 // waitForEnd needs the mutex, and releases it while it waits.

@@ -89,3 +89,38 @@ func TestSignals(t *testing.T) {
 	expect(t, must(approved.Result(ctx)), "ada")
 	expectError(t, errorOf(ignored.Result(ctx)), "a signal needs a name of its own")
 }
+
+// If this fails, a goroutine in a branch of Parallel does nothing until that branch has slept.
+func TestSleepingBranchKeepsItsGoroutines(t *testing.T) {
+	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
+		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
+	}
+	cluster, app := scheddtest.Start(t, "--attempt-wait", "1m"), &schedd.Application{Name: "nested"}
+	nested, ends := schedd.Define[none, none]("nested"), make(chan string, 2)
+	nested.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (none, error) {
+		return none{}, job.Parallel(ctx, func(ctx context.Context) error {
+			run := func(name string, work func()) error {
+				return errorOf(schedd.RunStep(ctx, job, name, func(context.Context, *schedd.Job) (none, error) {
+					work()
+					return none{}, nil
+				}))
+			}
+			begun, slept, done := make(chan none), make(chan none), make(chan none)
+			go func() {
+				defer close(done)
+				_ = run("first", func() { close(begun); <-slept })
+				ends <- fmt.Sprint("beside the sleep: ", run("second", func() {}))
+			}()
+			<-begun
+			err := job.Sleep(ctx, "rest", day)
+			close(slept)
+			<-done
+			// A goroutine that is started after the sleep must not skip it.
+			go func() { ends <- fmt.Sprint("after it: ", run("third", func() { t.Error("too early") }) == schedd.ErrSuspended) }()
+			return err
+		})
+	})
+	cluster.Work(app)
+	must(nested.Enqueue(t.Context(), app.Client, none{}))
+	expect(t, []string{<-ends, <-ends}, "[beside the sleep: <nil> after it: true]")
+}
