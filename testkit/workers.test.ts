@@ -122,6 +122,8 @@ describe('workers of a test cluster', () => {
     assert.match(attempts, /job mailing may take 30 s; raise its timeout/)
     mayEnd.resolve()
     await handle.result()
+    // A list that was made while the clock jumped seems to have been slow, and is reused for 5 s.
+    await clock.advance('6s')
     assert.match(await describeProblem(), /^WARNING: .* has succeeded all the same/)
   })
 
