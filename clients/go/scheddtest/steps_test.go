@@ -116,7 +116,9 @@ func TestSleepingBranchKeepsItsGoroutines(t *testing.T) {
 			close(slept)
 			<-done
 			// A goroutine that is started after the sleep must not skip it.
-			go func() { ends <- fmt.Sprint("after it: ", run("third", func() { t.Error("too early") }) == schedd.ErrSuspended) }()
+			go func() {
+				ends <- fmt.Sprint("after it: ", run("third", func() { t.Error("too early") }) == schedd.ErrSuspended)
+			}()
 			return err
 		})
 	})
