@@ -64,6 +64,8 @@ export interface LimitWait extends Blocker {
   readonly type: ScopeType
   readonly line: TaskLine
   readonly count: number
+  /** True while the coordinator has yet to answer, so the limit may well have room. */
+  readonly isUnchecked: boolean
 }
 
 interface PermitRequest {
@@ -257,7 +259,8 @@ export class Permits {
     if (demand === undefined || blocker === undefined) return undefined
     const waitMs = Math.max(0, demand.blockedUntilMs - this.#options.clock.monotonicMs())
     const type = classifyScope(blocker.scope)
-    return { ...blocker, type, waitMs, line: demand.line, count: demand.queuedCount }
+    const isUnchecked = demand.blocker === undefined && (demand.hasChanged || demand.link.isSending)
+    return { ...blocker, type, waitMs, line: demand.line, count: demand.queuedCount, isUnchecked }
   }
 
   listWaits(queue?: string): WaitCount[] {

@@ -106,16 +106,11 @@ export function countParkedByReason(due: DueTasks, reasons: WaitSources): Map<Bl
   return found
 }
 
-function findReason(due: DueTasks, key: string, reasons: WaitSources): BlockReason | undefined {
-  const limit = reasons.limitWaitOf(key)
-  if (limit !== undefined) return toLimitReason(limit)
-  const waitList = due.lanes.waitListOf(key)
-  return waitList === undefined ? undefined : toBlockReason(waitList, reasons)
-}
-
 /** The reason why one due task waits. It is sent between nodes. */
 export interface WaitReason {
   readonly reason: BlockReason
+  /** True if the reason only names a limit of the task, whose coordinator has yet to answer. */
+  readonly isUnchecked?: true | undefined
   /** The task that must finish first, if the reason is ORDERING. */
   readonly ahead?: TaskAhead | undefined
   /** The host that the task waits for. */
@@ -140,7 +135,11 @@ export function findWaitReason(
   reasons: WaitSources,
 ): WaitReason | undefined {
   if (due.machine.stateOf(task) !== 'READY') return undefined
-  const reason = findReason(due, task.key, reasons)
+  const limit = reasons.limitWaitOf(task.key)
+  if (limit !== undefined)
+    return { reason: toLimitReason(limit), ...(limit.isUnchecked && { isUnchecked: true }) }
+  const waitList = due.lanes.waitListOf(task.key)
+  const reason = waitList === undefined ? undefined : toBlockReason(waitList, reasons)
   // Check the host even for a task in no wait list, because most of a busy host's backlog has not
   // been moved to its list yet.
   if (reason === undefined || reason === 'HOST_BUSY') {

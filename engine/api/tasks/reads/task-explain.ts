@@ -111,7 +111,8 @@ export function blockReason(
   if (visibleState(task, clockMs) !== 'READY') return undefined
   if (pause !== undefined)
     return pause.scope === 'NAMESPACE' ? 'NAMESPACE' : `${pause.scope}_PAUSED`
-  return findLaterStartMs(task, moment) === undefined ? (hold?.reason ?? 'CAPACITY') : undefined
+  if (findLaterStartMs(task, moment) !== undefined) return undefined
+  return hold === undefined || hold.isUnchecked === true ? 'CAPACITY' : hold.reason
 }
 
 /** Returns when a READY task may start, if it is READY only because the shard's clock is ahead. */
@@ -316,6 +317,12 @@ function explainReady(task: TaskRecord, moment: TaskCircumstances): Explanation 
   }
   if (hold === undefined) {
     return since(`it is due and waits for room among the executors of queue ${queue}`)
+  }
+  if (hold.isUnchecked === true) {
+    const message =
+      'it is due and waits for its limits to be checked; if that takes seconds, the node that ' +
+      'checks them is overloaded or unreachable'
+    return buildExplanation('CAPACITY', message, task.nextAttemptAtMs)
   }
   const isShared = extra?.handler !== undefined && hold.reason.endsWith('_CONCURRENCY')
   const stopping = isShared ? '; a cancelled task counts until its handler has stopped' : ''
