@@ -17,6 +17,7 @@ import { takeBlockedFollowers } from './hosts/blocked-followers.ts'
 import { HandshakeWaits } from './hosts/handshake-waits.ts'
 import type { ResourceQueues } from './hosts/resource-queues.ts'
 import { isAwaited } from './pass/awaited-tasks.ts'
+import type { TimeSlice } from './pass/time-slice.ts'
 import { SlotLanes } from './slots/slot-lanes.ts'
 import { AskingTasks } from './permits/asking-tasks.ts'
 import { nameWaitList } from './permits/shard-limits.ts'
@@ -103,9 +104,13 @@ export class GrantPlanner {
       onAnswer: (answered) => {
         const { refused, permitted, asOfMs } = answered
         const shard = { due: this.#contender.due(), hosts, limits }
-        const followers = takeBlockedFollowers(shard, answered, grantsPerEntryMax)
-        for (const task of [...refused, ...followers])
+        for (const task of refused) this.#sorter.park(task, nameWaitList(task), asOfMs)
+        const slice = this.#sorter.beginSlice()
+        for (const task of takeBlockedFollowers(shard, answered, grantsPerEntryMax)) {
           this.#sorter.park(task, nameWaitList(task), asOfMs)
+          slice.noteMoved()
+          if (slice.isOver) break
+        }
         if (isMostlyBlocked(refused.length, permitted.length)) laneSet.noteRefused(refused)
         requestPass()
       },
@@ -182,7 +187,7 @@ export class GrantPlanner {
   offerToWorkers(asOfMs: number): void {
     if (this.#backlog.readsMax !== undefined) return
     this.#lanes.fill(asOfMs)
-    this.#sorter.routeWorkerTasks(asOfMs)
+    this.#sorter.routeWorkerTasks(asOfMs, this.#sorter.beginSlice())
   }
 
   /** Plans the grants for this node's executor, and expires tasks that are too late to start. */
@@ -218,7 +223,8 @@ export class GrantPlanner {
    */
   #takeForSlots(limit: number, asOfMs: number, startedMs: number): TaskRecord[] {
     const { replica } = this.#options
-    this.#sorter.routeWorkerTasks(asOfMs)
+    const jobSlice = this.#sorter.beginSlice()
+    this.#sorter.routeWorkerTasks(asOfMs, jobSlice)
     // If priorities compete, the first slots may belong to other shards, so look at all of them.
     const isContested = replica.due.readyCount > 0 && this.#localLanes.begin(startedMs)
     const wanted = isContested ? Infinity : replica.due.readyCount
@@ -228,7 +234,7 @@ export class GrantPlanner {
     if (slots === 0) return []
     const taken = this.#sorter.takeStartable(this.#localLanes, slots, asOfMs)
     // A stored timer may not say that its task is a job. Such a job was only recognised above.
-    this.#sorter.routeWorkerTasks(asOfMs)
+    this.#sorter.routeWorkerTasks(asOfMs, jobSlice)
     this.#releaseSlots(slots - taken.length)
     const startable = this.#asking.add(taken, asOfMs)
     if (startable.length < taken.length) this.#leader.onGrant(startedMs)
@@ -260,6 +266,10 @@ export class GrantPlanner {
       return this.#sorter.findPause(task) === undefined
     })
     return mergePlans([reports, grants])
+  }
+
+  beginSlice(): TimeSlice {
+    return this.#sorter.beginSlice()
   }
 
   planWaitTimeouts(asOfMs: number): WorkPlan | undefined {

@@ -1,6 +1,6 @@
 // Sorts a leader's ready tasks for grant-planner.ts. It returns those that may start, parks the
 // others on wait lists, and releases them when there is room. Each of these moves costs a read, so
-// it also bounds how many of them one pass makes.
+// it also bounds how many of them one pass makes, and for how long (TURN-8).
 
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { isWaitList } from '#engine/dispatch/lanes/wait-list'
@@ -11,15 +11,13 @@ import type { ResourceQueues } from './hosts/resource-queues.ts'
 import type { InheritedBacklog } from './inherited-backlog.ts'
 import type { Overflow } from './memory/overflow.ts'
 import { pauseCondition, StartConditions } from './pass/start-conditions.ts'
+import { TimeSlice } from './pass/time-slice.ts'
 import type { WorkPlan } from './pass/work-plan.ts'
 import type { SlotLanes } from './slots/slot-lanes.ts'
 import { ArchiveWait } from './wait-lists/archive-wait.ts'
 import { WaitTimeouts } from './wait-lists/wait-timeouts.ts'
 
-/**
- * The maximum number of tasks that one pass moves into or out of a wait list. It limits how long
- * the pass blocks the event loop.
- */
+/** The maximum number of tasks that one pass moves into or out of a wait list, given the time. */
 const parkedPerPassMax = 5_000
 /**
  * Once `largeBacklogFrom` tasks are ready on a node, its leaders together move only this many in a
@@ -113,14 +111,18 @@ export class ReadySorter {
    */
   takeStartable(laneSet: SlotLanes, slots: number, asOfMs: number): TaskRecord[] {
     const { due } = this.#options.replica
+    const slice = this.beginSlice()
     const taken: TaskRecord[] = []
     const parked: TaskRecord[] = []
     const admit = (task: TaskRecord): boolean => {
       this.#backlog.noteRead(task)
       const waitList = this.#conditions.admit(task, asOfMs)
-      if (waitList === undefined) taken.push(task)
-      else {
+      if (waitList === undefined) {
+        taken.push(task)
+        slice.noteStartable()
+      } else {
         parked.push(task)
+        slice.noteMoved()
         this.park(task, waitList, asOfMs)
       }
       return waitList === undefined
@@ -130,8 +132,9 @@ export class ReadySorter {
     let batchSize = firstBatchSize
     let isExhausted = false
     let bytes = 0
-    const hasTime = (): boolean => this.#fitsPass('others', parked.length, bytes) && !isOverBudget()
-    while (taken.length < slots && hasTime()) {
+    const mayGoOn = (): boolean =>
+      this.#fitsPass('others', parked.length, bytes) && !slice.isOver && !isOverBudget()
+    while (taken.length < slots && mayGoOn()) {
       const count = Math.min(batchSize, slots - taken.length)
       const some = laneSet.take(count, slots - taken.length, asOfMs)
       isExhausted = some.length === 0
@@ -147,7 +150,7 @@ export class ReadySorter {
       for (const key of behind.toReversed()) due.putBackReady(key, asOfMs)
     }
     // A pass also ends early at a record on disk.
-    if (isMostlyBlocked(parked.length, taken.length) || !hasTime()) laneSet.noteSorting(parked)
+    if (isMostlyBlocked(parked.length, taken.length) || !mayGoOn()) laneSet.noteSorting(parked)
     laneSet.takeBelowSorting(slots - taken.length, asOfMs, admit)
     // More tasks may be ready than one pass examines, or other shards may not use their slots.
     const hasMore = laneSet.end() || !isExhausted
@@ -157,12 +160,14 @@ export class ReadySorter {
   }
 
   /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
-  routeWorkerTasks(asOfMs: number): void {
+  routeWorkerTasks(asOfMs: number, slice: TimeSlice): void {
     const { due } = this.#options.replica
     const { work, clock } = this.#options
-    for (let count = 0, bytes = 0; this.#fitsPass('jobs', count, bytes); count += 1) {
+    let bytes = 0
+    for (let count = 0; this.#fitsPass('jobs', count, bytes) && !slice.isOver; count += 1) {
       const [task] = due.takeWork(1, asOfMs)
       if (task === undefined) return
+      slice.noteMoved()
       bytes += contentBytes(task)
       this.#backlog.noteRead(task)
       const waitList =
@@ -177,7 +182,7 @@ export class ReadySorter {
   }
 
   planWaitTimeouts(asOfMs: number): WorkPlan | undefined {
-    return this.#waitTimeouts.plan(asOfMs)
+    return this.#waitTimeouts.plan(asOfMs, this.beginSlice())
   }
 
   /** Makes the tasks ready again whose reason for waiting has ended. */
@@ -185,7 +190,8 @@ export class ReadySorter {
     const { due } = this.#options.replica
     const { pauses, clock } = this.#options
     this.#archiveWait.expire(asOfMs)
-    if (this.#conditions.release(due, parkedPerPassMax)) this.#options.wakeAt(clock.wallMs() + 1)
+    if (this.#conditions.release(due, parkedPerPassMax, this.beginSlice()))
+      this.#options.wakeAt(clock.wallMs() + 1)
     if (pauses.nextEndMs !== Number.POSITIVE_INFINITY && due.lanes.waitLists('pause').length > 0) {
       this.#options.wakeAt(pauses.nextEndMs)
     }
@@ -193,6 +199,10 @@ export class ReadySorter {
     const tryInMs = Math.min(...this.#resources.map((one) => one.release(due, parkedPerPassMax)))
     if (tryInMs !== Number.POSITIVE_INFINITY)
       this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
+  }
+
+  beginSlice(): TimeSlice {
+    return new TimeSlice(this.#options.clock, this.#localLanes.shardCount)
   }
 
   #fitsPass(kind: 'jobs' | 'others', parkedCount: number, bytes: number): boolean {

@@ -228,7 +228,7 @@ export class LeaderScheduler {
       occurrences,
       planLevel(replica.machine, clusterLevel),
       elsewhere,
-      work.plan(asOfMs),
+      work.plan(asOfMs, this.grants.beginSlice()),
       this.grants.planWaitTimeouts(asOfMs),
     ])
   }

@@ -12,6 +12,7 @@ import { contentMutants } from './content-mutants.ts'
 import { countingMutants } from './counting-mutants.ts'
 import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
+import { dispatchPassMutants } from './dispatch-pass-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { jobProcessMutants } from './job-process-mutants.ts'
 import { leaseMutants } from './lease-mutants.ts'
@@ -52,6 +53,7 @@ export const mutants: readonly Mutant[] = [
   ...countingMutants,
   ...creationIndexMutants,
   ...deliveryMutants,
+  ...dispatchPassMutants,
   ...groupMutants,
   ...jobProcessMutants,
   ...leaseMutants,

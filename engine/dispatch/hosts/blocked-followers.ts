@@ -16,15 +16,14 @@ interface Shard {
   readonly limits: ShardLimits
 }
 
-/** Takes up to `limit` such tasks, in their order. The caller must park them. */
-export function takeBlockedFollowers(
+/** Takes up to `limit` such tasks, one at a time and in their order. The caller must park each. */
+export function* takeBlockedFollowers(
   { due, hosts, limits }: Shard,
   { refused, permitted, asOfMs }: AnsweredTasks,
   limit: number,
-): TaskRecord[] {
-  if (refused.length === 0) return []
+): Generator<TaskRecord> {
+  if (refused.length === 0) return
   const passing = new Set(permitted.map(nameWaitList))
-  const followers: TaskRecord[] = []
   let leftCount = limit
   for (const task of refused.filter((one) => !passing.has(nameWaitList(one)))) {
     const hostList = hosts.nameWaitList(task)
@@ -35,8 +34,7 @@ export function takeBlockedFollowers(
       if (next === undefined || next.nextAttemptAtMs > asOfMs) break
       if (hosts.nameWaitList(next) !== hostList) break
       if (limits.findLackingScopes(next, asOfMs) === undefined) break
-      if (due.takeTask(next.key, asOfMs) !== undefined) followers.push(next)
+      if (due.takeTask(next.key, asOfMs) !== undefined) yield next
     }
   }
-  return followers
 }

@@ -9,6 +9,7 @@ import { anyDefinition } from '#engine/testing/solo-shard'
 import { waitListKey } from '#engine/dispatch/lanes/wait-list'
 import type { TaskRecord } from '#machine'
 import { pauseCondition, type StartCondition, StartConditions } from './start-conditions.ts'
+import { TimeSlice } from './time-slice.ts'
 
 const task = { key: 'work/t', definition: anyDefinition, state: 'PENDING' } as TaskRecord
 
@@ -40,6 +41,7 @@ test('a pause is over also for a namespace or a key whose name looks like anothe
     isPaused: (waitList: string) => paused.has(waitList),
   }
   const conditions = new StartConditions([pauseCondition(pauses)])
+  const slice = new TimeSlice({ monotonicMs: () => 0 }, 1)
   const ready = new ReadyLanes()
   const lists = {
     lanes: ready,
@@ -50,10 +52,29 @@ test('a pause is over also for a namespace or a key whose name looks like anothe
   for (const waitList of ['work/mail', 'n/q/work|a', 'work/']) {
     ready.park(`${waitList}/task`, waitList, { lane: 0, share: noShare })
     paused.add(waitList)
-    conditions.release(lists, 10)
+    conditions.release(lists, 10, slice)
     assert.deepEqual(ready.waitLists(), [forWorkers, waitList])
     paused.delete(waitList)
-    conditions.release(lists, 10)
+    conditions.release(lists, 10, slice)
     assert.deepEqual(ready.waitLists(), [forWorkers])
   }
+})
+
+test('TURN-8: a resumed flood is released over several passes, and hides no other wait list', () => {
+  const conditions = new StartConditions([
+    pauseCondition({ pausedScopeOf: () => undefined, isPaused: () => false }),
+  ])
+  const lanes = new ReadyLanes()
+  for (let at = 0; at < 2_000; at += 1)
+    lanes.addParked(`flood/${at}`, 'flood/q', { lane: 0, share: noShare })
+  lanes.addParked('modest/t', 'modest/q', { lane: 0, share: noShare })
+  const release = (waitList: string, limit: number) => lanes.release({ waitList, lane: 0 }, limit)
+  // Each release takes this node a millisecond.
+  const clock = { monotonicMs: () => lanes.size }
+  const runPass = () => conditions.release({ lanes, release }, 5_000, new TimeSlice(clock, 1))
+  assert.equal(runPass(), true)
+  assert.deepEqual(lanes.waitLists(), ['flood/q'])
+  assert.ok(lanes.size < 500, `${lanes.size} were released`)
+  while (runPass());
+  assert.equal(lanes.size, 2_001)
 })

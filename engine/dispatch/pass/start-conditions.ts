@@ -8,6 +8,10 @@ import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { ActivePauses } from '#engine/catalog/active-pauses'
 import type { WaitListType } from '#engine/dispatch/lanes/wait-list'
 import type { TaskRecord } from '#machine'
+import type { TimeSlice } from './time-slice.ts'
+
+/** A release reads no record, so the clock is read only after this many. */
+const releasedPerStep = 256
 
 export interface StartCondition {
   /** The wait lists that each pass asks `roomAt` about. Events release the others. */
@@ -41,17 +45,36 @@ export class StartConditions {
     return undefined
   }
 
-  /** Releases up to `limit` tasks from each wait list. Returns whether more may have room. */
-  release(due: Pick<DueTasks, 'lanes' | 'release'>, limit: number): boolean {
+  /**
+   * Releases up to `limit` tasks from each wait list. Returns whether more may have room. Every
+   * list gets its first step even if the time is up, so a resumed flood hides no other list.
+   */
+  release(due: Pick<DueTasks, 'lanes' | 'release'>, limit: number, slice: TimeSlice): boolean {
     let hasMore = false
     for (const condition of this.conditions) {
       for (const waitList of condition.types?.flatMap((type) => due.lanes.waitLists(type)) ?? []) {
         const room = Math.min(Math.floor(condition.roomAt?.(waitList) ?? 0), limit)
-        if (room >= 1 && due.release(waitList, room) === room) hasMore = true
+        if (room >= 1 && releaseInSteps(due, waitList, room, slice)) hasMore = true
       }
     }
     return hasMore
   }
+}
+
+/** Returns false if the wait list has run empty. */
+function releaseInSteps(
+  due: Pick<DueTasks, 'release'>,
+  waitList: string,
+  room: number,
+  slice: TimeSlice,
+): boolean {
+  for (let count = 0; count < room; count += releasedPerStep) {
+    const step = Math.min(releasedPerStep, room - count)
+    if (due.release(waitList, step) < step) return false
+    slice.noteMoved(step)
+    if (slice.isOver) break
+  }
+  return true
 }
 
 /** Creates the condition that holds back the tasks of paused namespaces, queues and keys. */

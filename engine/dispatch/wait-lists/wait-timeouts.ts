@@ -20,6 +20,7 @@ import {
   TimingWheel,
 } from '#machine'
 import type { ResourceQueues } from '../hosts/resource-queues.ts'
+import type { TimeSlice } from '../pass/time-slice.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from '../pass/work-plan.ts'
 
 /** The maximum number of tasks that one log entry ends. */
@@ -54,7 +55,7 @@ export class WaitTimeouts {
     this.sweepAt = Math.max(sweepFrom, 2 * this.wheel.size)
   }
 
-  plan(asOfMs: number): WorkPlan | undefined {
+  plan(asOfMs: number, slice: TimeSlice): WorkPlan | undefined {
     const nextMs = this.wheel.nextDueMs()
     if (nextMs === undefined) return undefined
     if (nextMs > asOfMs) {
@@ -65,10 +66,14 @@ export class WaitTimeouts {
     const ended: TaskRecord[] = []
     const notes: string[] = []
     const loading: DueRow[] = []
-    for (let examined = 1; examined <= endsPerEntryMax; examined += 1) {
+    for (let examined = 0; ; examined += 1) {
+      if (examined === endsPerEntryMax || slice.isOver) {
+        this.options.wakeAt(this.options.clock.wallMs() + 1)
+        break
+      }
       const row = this.wheel.pop(asOfMs)
       if (row === undefined) break
-      if (examined === endsPerEntryMax) this.options.wakeAt(this.options.clock.wallMs() + 1)
+      slice.noteMoved()
       const waitList = this.options.due().lanes.waitListOf(row.key)
       if (waitList === undefined) continue
       if (this.options.due().machine.ahead.requestIfOnDisk(row.key)) {

@@ -10,9 +10,10 @@ import {
   type TaskRecord,
   TimingWheel,
 } from '#machine'
+import type { TimeSlice } from '../pass/time-slice.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from '../pass/work-plan.ts'
 
-/** Minimum time between two scans for missed start deadlines. */
+/** The time between two complete scans for missed start deadlines. */
 export const scanIntervalMs = 250
 /** The maximum number of tasks that one log entry expires. */
 export const missedPerEntryMax = 256
@@ -42,15 +43,17 @@ export class MissedStarts {
     this.setDeadline(task.key, deadlineMs, task.number)
   }
 
-  plan(asOfMs: number): WorkPlan | undefined {
+  plan(asOfMs: number, slice: TimeSlice): WorkPlan | undefined {
     const { clock, wakeAt } = this.options
     const nowMs = clock.monotonicMs()
     if (this.deadlines.size === 0 || nowMs < this.scanAtMs) return undefined
-    this.scanAtMs = nowMs + scanIntervalMs
-    const keys = this.scan(asOfMs)
+    const keys = this.scan(asOfMs, slice)
+    // A scan that has run out of time goes on in the next pass.
+    const restMs = slice.isOver ? 1 : scanIntervalMs
+    this.scanAtMs = nowMs + restMs
     const nextMs = this.deadlines.nextDueMs()
     if (nextMs !== undefined) {
-      wakeAt(clock.wallMs() + Math.max(scanIntervalMs, nextMs - asOfMs))
+      wakeAt(clock.wallMs() + Math.max(restMs, nextMs - asOfMs))
     }
     if (keys.length === 0) return undefined
     return {
@@ -67,15 +70,16 @@ export class MissedStarts {
     this.deadlines.insert({ dueMs: deadlineMs + 1, number, kind: 'FIRE', priority: 0, key })
   }
 
-  private scan(asOfMs: number): string[] {
+  private scan(asOfMs: number, slice: TimeSlice): string[] {
     const due = this.options.due()
     const keys = new Set<string>()
     const loading: DueRow[] = []
-    while (keys.size + loading.length < missedPerEntryMax) {
+    while (keys.size + loading.length < missedPerEntryMax && !slice.isOver) {
       const row = this.deadlines.pop(asOfMs)
       if (row === undefined) break
       // A task that has left its wait list is noted again if it returns.
       if (due.lanes.waitListOf(row.key) === undefined) continue
+      slice.noteMoved()
       if (due.machine.ahead.requestIfOnDisk(row.key)) {
         loading.push(row)
         continue

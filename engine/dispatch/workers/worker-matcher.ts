@@ -17,6 +17,7 @@ import { CallQueue, buildRedirectError, type PendingCall } from '../pass/call-qu
 import type { ResourceQueues } from '../hosts/resource-queues.ts'
 import type { ShardLimits } from '../permits/shard-limits.ts'
 import { pauseCondition, StartConditions } from '../pass/start-conditions.ts'
+import type { TimeSlice } from '../pass/time-slice.ts'
 import { MissedStarts } from './missed-starts.ts'
 import { TaskPicker } from './task-picker.ts'
 import { OverrunTally } from './overrun-tally.ts'
@@ -167,10 +168,10 @@ export class WorkerMatcher {
     if (sessionIds.some(isWorkerSession)) this.announcer.finishPolls()
   }
 
-  plan(asOfMs: number): WorkPlan | undefined {
+  plan(asOfMs: number, slice: TimeSlice): WorkPlan | undefined {
     this.asOfMs = asOfMs
     if (this.passWaiters.size > 0) for (const { resolve } of this.passWaiters.takeAll()) resolve()
-    const missed = this.starts.plan(asOfMs)
+    const missed = this.starts.plan(asOfMs, slice)
     const touches = this.touches.plan(workLimits.reportBytesPerEntryMax, (call) =>
       this.planTouch(call, asOfMs),
     )
