@@ -8,17 +8,17 @@ const together = 'ids'
 
 /**
  * Urgent webhooks are due just after another queue's campaign. A slow CPU stands in for size. The
- * campaign must still be too large for one pass, which is bounded in tasks and not in time.
+ * campaign takes it 26 seconds to sort, which must be over before the scene rests.
  */
 const campaign: Workload = {
   ...cluster,
-  budgetTasks: 8_000,
-  cpuSlowdown: 100,
+  budgetTasks: 4_000,
+  cpuSlowdown: 200,
   lengthMs: farAheadMs + 80_000,
   queues: [
     {
       id: 'campaign',
-      batches: [{ name: 'offer', count: 4_000, createMs: 0, dueMs: farAheadMs + 40_000, together }],
+      batches: [{ name: 'offer', count: 2_000, createMs: 0, dueMs: farAheadMs + 40_000, together }],
     },
     {
       id: 'reminders',

@@ -149,8 +149,7 @@ export function drawFloodedSetup(seed: number): CrowdedSetup {
   const pause = { atMs: 0, forMs: resumeMs, slowMs: 0 }
   const pauses = prng.pick([[], [pause], [{ ...pause, namespace: flood.namespace }]])
   const budget = { ...unlimitedBudget, cachedTasksMax: 4 }
-  // Reading the flood and sorting it into its lines takes this node about four seconds.
-  const crowd = { tenants: [flood, ...modest], pauses, budget, cpuSlowdown: 1.5 }
+  const crowd = { tenants: [flood, ...modest], pauses, budget, cpuSlowdown: 6 }
   const own = { ...drawSetup(seed), batches: [], incidents: [] }
   return { ...own, nodes: 1, shards: prng.pick([4, 16]), lengthMs, crowd }
 }
