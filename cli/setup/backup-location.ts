@@ -108,7 +108,7 @@ export async function findBackups({ location = '', s3 }: BackupConfig): Promise<
       const manifest = await backupTools.readManifest(store, id).catch(() => undefined)
       if (manifest) found.push(manifest)
     }
-    return backupTools.sortNewestFirst(found, Date.now())
+    return await backupTools.orderBackups(store, found, Date.now())
   } catch (error) {
     const remedy = isBucket(location)
       ? 'create the bucket, or correct the S3 settings'

@@ -64,7 +64,7 @@ function printPoint(out: Output, point: Restored['point'], options: RestoreOptio
   if (furtherInLog !== undefined) {
     warn(
       `backup ${furtherInLog.backupId} is dated earlier but further in the log; if a clock was ` +
-        'wrong, and the cluster was not created again, give its id to restore it instead',
+        'wrong, and the cluster was neither reverted nor created again, give its id to restore it',
     )
   }
   if (archive?.hasClockGoneBack === true && point.toMs !== undefined) {

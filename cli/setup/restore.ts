@@ -191,7 +191,13 @@ async function restoreData(
   storeFiles(site.machine, recovery.files)
   const found = await findBackups(backup)
   const isChosen = (options.fromCluster ?? asked.backupId) !== undefined
-  if (!isChosen) assertNoSuccessor(oldName, found, asked.toMs)
+  if (!isChosen) {
+    const earlier = found.filter(({ completedMs }) => completedMs <= (asked.toMs ?? Infinity))
+    const store = backupTools.openBackupStore(location, backup.s3)
+    const isAll = earlier.length === found.length
+    const [latest] = isAll ? found : await backupTools.orderBackups(store, earlier, Date.now())
+    assertNoSuccessor(oldName, latest)
+  }
   const name = options.fromCluster ?? oldName
   const newest = found.find((one) => one.clusterName === name && one.scheduleId !== undefined)
   const wantsNewest = (asked.backupId ?? asked.toMs) === undefined
@@ -243,9 +249,7 @@ function buildSettings(
  * Refuses to choose if another cluster has backed up more recently. The recovery file may be from
  * before an earlier restore, and using its cluster would silently drop everything since then.
  */
-function assertNoSuccessor(name: string, found: readonly FoundBackup[], toMs = Infinity): void {
-  const earlier = found.filter(({ completedMs }) => completedMs <= toMs)
-  const [newest] = backupTools.sortNewestFirst(earlier, Date.now())
+function assertNoSuccessor(name: string, newest: FoundBackup | undefined): void {
   if (newest === undefined || newest.clusterName === name) return
   const { clusterName: other, completedMs } = newest
   throw new UsageError(

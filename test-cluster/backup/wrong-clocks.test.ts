@@ -1,6 +1,7 @@
 // Runs clusters in virtual time under clocks that jump, and restores what they have backed up. A
 // failure means that a restore silently drops everything since a clock was wrong (BACKUP-22), or
-// that it reports a time which the archive does not cover (ARCHIVE-14).
+// that it reports a time which the archive does not cover (ARCHIVE-14). A server that was reverted
+// to a snapshot of its disk leaves similar backups, but there the dates are right (BACKUP-31).
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -23,12 +24,14 @@ import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { keys, openStateStore } from '#storage'
 import { epochMs } from '../sim/machine-clock.ts'
 import { VirtualCluster } from '../sim/virtual-cluster.ts'
-import { VirtualLocation } from '../sim/virtual-location.ts'
+import { type Files, VirtualLocation } from '../sim/virtual-location.ts'
 import { timestamp } from '../sim/workload/wire.ts'
 
 const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 const shards = 2
+/** A restore under this clock finds no date in the future that would give a fast clock away. */
+const monthsLater = { ...systemClock, wallMs: () => epochMs + 60 * dayMs }
 const idleExecutor = { inFlight: 0, room: 0, stop: async () => {}, start: () => ({ cut() {} }) }
 
 /**
@@ -64,12 +67,57 @@ async function play(t: TestContext, nodeCount: number, errorMs: number, isCorrec
   })
   assert.deepEqual(cluster.violations, [])
 
+  const lostMs = nowMs()
+  const archivedMs = cluster.machines.map(({ process }) => process?.node?.archiver.completeMs ?? 0)
+  return { ...openLocation(t, virtual.files, lostMs), moments, lostMs, archivedMs }
+}
+
+/**
+ * Plays one future of a server whose disk was copied after its first task. The simulation is
+ * deterministic, so two calls share their past. The server is off until the first of `timesMs`,
+ * finds `files` at the location, and creates a task at each of these times.
+ */
+async function playBranch(
+  files: Files,
+  timesMs: readonly (number | 'restart')[],
+  continuous = true,
+) {
+  const virtual = new VirtualLocation(createPrng(1), Infinity)
+  Object.assign(virtual.config, { continuous })
+  const cluster = new VirtualCluster(1, () => idleExecutor, shards, { location: virtual })
+  const machine = defined(cluster.machines[0], 'there is one server')
+  const createTask = async (taskId: string): Promise<void> => {
+    await cluster.until(cluster.now + 10)
+    const target = { webhook: { url: 'http://receiver/' } }
+    const task = { taskId, target, scheduleTime: timestamp(90 * dayMs) }
+    await cluster.call('TaskService/CreateTask', { task })
+    await cluster.until(cluster.now + 10)
+  }
+  await cluster.runScript(async () => {
+    await createTask('common')
+    machine.end('killed')
+    for (const [name, bytes] of files) virtual.files.set(name, bytes)
+    machine.startLater(0)
+    for (const timeMs of timesMs) {
+      if (timeMs === 'restart') {
+        machine.end('killed')
+        machine.startLater(0)
+        continue
+      }
+      machine.clock.set(timeMs, 1)
+      await createTask(`at-${timeMs}`)
+    }
+  })
+  assert.deepEqual(cluster.violations, [])
+  return { files: virtual.files, lostMs: machine.clock.wallMs() }
+}
+
+function openLocation(t: TestContext, files: Files, lostMs: number) {
   const location = temporaryDirectory(t)
-  for (const [name, bytes] of virtual.files) {
+  for (const [name, bytes] of files) {
     mkdirSync(dirname(join(location, name)), { recursive: true })
     writeFileSync(join(location, name), bytes)
   }
-  const lostMs = nowMs()
   const restore = async (request: Partial<RestoreRequest> = {}) => {
     const scratch = temporaryDirectory(t)
     const config = scratchConfig({ scratch, s3: { addressing: 'path' }, shards, name: 'restored' })
@@ -83,9 +131,8 @@ async function play(t: TestContext, nodeCount: number, errorMs: number, isCorrec
     await store.close()
     return { ...point, taskCount: counts.reduce((sum, count) => sum + count) }
   }
-  const backupIds = [...virtual.files.keys()].filter((name) => name.endsWith('/manifest.json'))
-  const archivedMs = cluster.machines.map(({ process }) => process?.node?.archiver.completeMs ?? 0)
-  return { location, restore, moments, lostMs, archivedMs, backupIds: backupIds.map(dirname) }
+  const backupIds = [...files.keys()].filter((name) => name.endsWith('/manifest.json'))
+  return { location, restore, backupIds: backupIds.map(dirname) }
 }
 
 /** Returns the id of the backup from which an undelete at this time starts. */
@@ -121,6 +168,7 @@ for (const { name, nodes, errorMs, backupCount } of errors) {
     const latest = await restore({ stoppedMs: lostMs })
     assert.equal(latest.taskCount, 4)
     for (const ms of [latest.completeMs, latest.endMs, ...archivedMs]) assertJustBefore(ms, lostMs)
+    assert.equal((await restore({ clock: monthsLater })).taskCount, 4)
     assert.equal((await restore({ toMs: moments[0] })).taskCount, 1)
     assert.equal((await restore({ toMs: moments[2] })).taskCount, 3)
     await assert.rejects(restore({ toMs: lostMs + 30_000 }), /complete only until/)
@@ -155,4 +203,37 @@ test('a cluster that is lost under a wrong clock is restored whole', async (t) =
   const slow = await play(t, 1, -30 * dayMs, false)
   assert.partialDeepStrictEqual(await slow.restore(), { taskCount: 4, isPostdated: false })
   assert.equal((await slow.restore({ toMs: slow.moments[0] })).taskCount, 1)
+})
+
+test('a fast clock that was corrected by a restart is no revert, even after its date', async (t) => {
+  const { files, lostMs } = await playBranch(new Map(), [30 * dayMs, 'restart', dayMs, 2 * dayMs])
+  assert.equal((await openLocation(t, files, lostMs).restore({ clock: monthsLater })).taskCount, 4)
+})
+
+const reverts = [
+  { name: 'two minutes after its last write', liveMs: [4 * dayMs + 180_000] },
+  { name: 'and then passes some of the abandoned backups', liveMs: [5 * dayMs, 6 * dayMs] },
+]
+for (const { name, liveMs } of reverts) {
+  test(`the live state is restored if a server is reverted ${name}`, async (t) => {
+    const days = [1, 2, 3, 4].map((day) => day * dayMs)
+    const abandoned = await playBranch(new Map(), days)
+    const { files, lostMs } = await playBranch(abandoned.files, liveMs)
+    const { location, restore, backupIds } = openLocation(t, files, lostMs)
+    for (const request of [{}, { backupId: backupIds.at(-1) }, { toMs: lostMs - 6_000 }]) {
+      const { manifest, taskCount, completeMs, endMs, archive } = await restore(request)
+      assert.deepEqual([manifest.backupId, taskCount], [backupIds.at(-1), 1 + liveMs.length])
+      assert.deepEqual(archive?.problems, [])
+      for (const ms of [completeMs, endMs]) assertJustBefore(ms, lostMs)
+    }
+    assert.equal(await findUndeleteBase(t, location, lostMs), backupIds.at(-1))
+  })
+}
+
+test('without an archive, the date decides, and the report names the longer log', async (t) => {
+  const abandoned = await playBranch(new Map(), [dayMs, 2 * dayMs], false)
+  const { files, lostMs } = await playBranch(abandoned.files, [3 * dayMs], false)
+  const { restore, backupIds } = openLocation(t, files, lostMs)
+  const { manifest, furtherInLog } = await restore()
+  assert.deepEqual([furtherInLog?.backupId, manifest.backupId], backupIds.slice(-2))
 })

@@ -2,6 +2,7 @@
 // began it. After a clock was 30 days fast, the backup with the latest date is one that later
 // backups have long replaced, so dates cannot decide.
 //   BACKUP-22. Of two backups of one cluster, the newer is the one that is further in the log.
+//       The exception is a log that went back (engine/node/restore/reverted-log.ts).
 //
 // Log indexes of different clusters say nothing about each other, even if a cluster was created
 // again under the same name. So the backups are first divided into "histories", one for each
@@ -25,10 +26,19 @@ export const positionOf = ({ parts }: Manifest): number => parts[0]?.index ?? 0
 const generationOf = (backup: Manifest): number =>
   Math.floor(positionOf(backup) / generationIndexes)
 
-/** Sorts backups newest first. Those of one cluster stay together. */
-export function sortNewestFirst(backups: readonly Manifest[], nowMs: number): Manifest[] {
+/**
+ * Sorts backups newest first. Those of one cluster stay together. The clusters whose names are in
+ * `reverted` go by date, unless that is in the future.
+ */
+export function sortNewestFirst(
+  backups: readonly Manifest[],
+  nowMs: number,
+  reverted: ReadonlySet<string> = new Set(),
+): Manifest[] {
+  const rankByDate = ({ clusterName, createdMs }: Manifest): number =>
+    reverted.has(clusterName) && !isInFuture(createdMs, nowMs) ? createdMs : 0
   const histories = divideIntoHistories(backups, nowMs).map((history) => {
-    const sorted = history.toSorted(compareByLog)
+    const sorted = history.toSorted(compareByLog).sort((a, b) => rankByDate(b) - rankByDate(a))
     return { sorted, newest: sorted[0] as Manifest }
   })
   // A cluster that was lost under a fast clock must not hide the one that was restored from it.
@@ -78,6 +88,12 @@ export function mayBeOfOneCluster(a: Manifest, b: Manifest): boolean {
   // At most one of them says when its cluster was founded, and the other cannot be from before.
   const [older, newer] = a.foundedMs === undefined ? [a, b] : [b, a]
   return older.createdMs >= (newer.foundedMs ?? -Infinity)
+}
+
+/** A cluster keeps one schedule, so backups of different schedules are of different clusters. */
+export function mayShareLog(a: Manifest, b: Manifest): boolean {
+  const [one = b.scheduleId, other = one] = [a.scheduleId, b.scheduleId]
+  return one === other && mayBeOfOneCluster(a, b)
 }
 
 /**

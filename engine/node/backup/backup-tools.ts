@@ -9,10 +9,11 @@ export {
   readMoved,
 } from '#engine/cluster/backup/backup-folder'
 export { describeBackup } from '#engine/cluster/backup/backup-listing'
-export { isInFuture, sortNewestFirst } from '#engine/cluster/backup/backup-order'
+export { isInFuture } from '#engine/cluster/backup/backup-order'
 export { openBackupStore } from '#engine/cluster/backup/open-store'
 export { locationProblem, parseConfiguredMs } from '#engine/kernel/backup-config'
 export { holdsData } from '#storage'
 export { listCandidates, readCompleteManifest } from '../restore/restore-point.ts'
+export { orderBackups } from '../restore/reverted-log.ts'
 export { ArchivedMoment, NoArchiveError } from '../undelete/archived-moment.ts'
 export { scratchConfig, verifyByRestoring } from './verify-backup.ts'

@@ -18,6 +18,7 @@ import {
 import { findArchiveStart, isInFuture, positionOf } from '#engine/cluster/backup/backup-order'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
+import { computeStartAfterRevert, followsRevert } from './reverted-log.ts'
 
 export async function readIntactManifests(source: BackupStore): Promise<Manifest[]> {
   const found: Manifest[] = []
@@ -28,6 +29,9 @@ export async function readIntactManifests(source: BackupStore): Promise<Manifest
   return found
 }
 
+const hasGap = (archive: ArchiveSurvey | undefined): boolean =>
+  archive?.groups.some(({ last, highest }) => last < highest) === true
+
 /** Surveys the archive after a backup, including what is named with dates before the backup's. */
 export async function surveyChain(
   source: BackupStore,
@@ -36,10 +40,16 @@ export async function surveyChain(
 ): Promise<ArchiveSurvey | undefined> {
   const { scheduleId, createdMs } = manifest
   const byDate = await surveyArchive(source, manifest, options)
-  const hasGap = byDate?.groups.some(({ last, highest }) => last < highest) === true
-  const isPostdated = isInFuture(createdMs, options.nowMs)
-  if (scheduleId === undefined || !(hasGap || isPostdated)) return byDate
-  const own = (await readIntactManifests(source)).filter((one) => one.scheduleId === scheduleId)
+  const mayGoOnEarlier = hasGap(byDate) || isInFuture(createdMs, options.nowMs)
+  if (scheduleId === undefined || !(mayGoOnEarlier || byDate?.hasClockGoneBack)) return byDate
+  const all = await readIntactManifests(source)
+  if (await followsRevert(source, manifest, all, options.nowMs)) {
+    const surveyor = new ArchiveSurveyor(manifest, computeStartAfterRevert(manifest))
+    const live = await surveyor.survey(source, options)
+    return hasGap(live) ? byDate : live
+  }
+  if (!mayGoOnEarlier) return byDate
+  const own = all.filter((one) => one.scheduleId === scheduleId)
   let fromMs = findArchiveStart(manifest, own).createdMs
   // The backup that followed the correction of a fast clock may be damaged or missing. The archive
   // then goes on somewhere after the last backup that has a possible date.

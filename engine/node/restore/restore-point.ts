@@ -14,11 +14,12 @@ import {
   isInFuture,
   mayBeOfOneCluster,
   mayBlameClock,
+  mayShareLog,
   positionOf,
-  sortNewestFirst,
 } from '#engine/cluster/backup/backup-order'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { chooseBackupBefore, surveyChain, wasArchivedAt } from './backup-chain.ts'
+import { orderBackups } from './reverted-log.ts'
 
 export class RestoreError extends Error {
   override readonly name = 'RestoreError'
@@ -52,7 +53,7 @@ export interface RestorePoint {
   readonly isPostdated: boolean
   /** A backup of the same cluster name that has a later date, but was not taken later. */
   readonly misdated?: Manifest | undefined
-  /** A backup with an earlier date and a longer log, which may be of another cluster. */
+  /** A backup with an earlier date and a longer log, which may have been abandoned. */
   readonly furtherInLog?: Manifest | undefined
   /**
    * An older backup that was not chosen. Its archive is incomplete, but may hold later changes than
@@ -84,10 +85,7 @@ export async function choosePoint(source: BackupStore, asked: PointRequest): Pro
   }
   const misdated = candidates.find(({ createdMs }) => createdMs > newest.createdMs)
   const furtherInLog = candidates.find(
-    (one) =>
-      (one.scheduleId === undefined || newest.scheduleId === undefined) &&
-      mayBeOfOneCluster(one, newest) &&
-      positionOf(one) > positionOf(newest),
+    (one) => mayShareLog(one, newest) && positionOf(one) > positionOf(newest),
   )
   return { ...(await chooseLatestPoint(source, candidates, newest, asked)), misdated, furtherInLog }
 }
@@ -163,7 +161,7 @@ export async function listCandidates(
     )
     if (manifest !== undefined && manifest.completedMs <= toMs) found.push(manifest)
   }
-  return sortNewestFirst(found, clock.wallMs())
+  return await orderBackups(source, found, clock.wallMs())
 }
 
 /**

@@ -16,13 +16,14 @@ import { pause, systemClock } from '#base/clock'
 import { ArchiveReader } from '#engine/cluster/backup/archive-reader'
 import { type ArchiveSurvey, ArchiveSurveyor } from '#engine/cluster/backup/archive-survey'
 import { type Manifest, verifyPart } from '#engine/cluster/backup/backup-folder'
-import { findArchiveStart, sortNewestFirst } from '#engine/cluster/backup/backup-order'
+import { findArchiveStart } from '#engine/cluster/backup/backup-order'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import type { ScheduleFilter, TaskFilter } from '#proto'
 import { keys, openStateStore, type Row } from '#storage'
 import { chooseBackupBefore, readIntactManifests } from '../restore/backup-chain.ts'
 import { openOfflineRaftGroup } from '../restore/offline-raft-group.ts'
 import { replayArchive } from '../restore/replay-archive.ts'
+import { computeStartAfterRevert, followsRevert, orderBackups } from '../restore/reverted-log.ts'
 import type { RemovedRecord, ScheduleCandidate, TaskCandidate } from './candidates.ts'
 import { PastSchedules, selectSchedules } from './past-schedules.ts'
 import { PastTasks } from './past-tasks.ts'
@@ -277,9 +278,15 @@ const formatTime = (ms: number): string => new Date(ms).toISOString()
 async function chooseChain({ source, clusterName, atMs }: MomentRequest): Promise<Chain> {
   const own = (await readIntactManifests(source)).filter((one) => one.clusterName === clusterName)
   const earlier = own.filter(({ completedMs }) => completedMs <= atMs)
-  const sorted = sortNewestFirst(earlier, systemClock.wallMs())
+  const nowMs = systemClock.wallMs()
+  const sorted = await orderBackups(source, earlier, nowMs)
   const manifest = await chooseBackupBefore(source, sorted, atMs)
-  if (manifest !== undefined) return { manifest, fromMs: findArchiveStart(manifest, own).createdMs }
+  if (manifest !== undefined) {
+    const fromMs = (await followsRevert(source, manifest, own, nowMs))
+      ? computeStartAfterRevert(manifest)
+      : findArchiveStart(manifest, own).createdMs
+    return { manifest, fromMs }
+  }
   throw new NoArchiveError(
     `${source.location} has no scheduled backup of cluster ${clusterName} from before ` +
       `${formatTime(atMs)}; "schedctl backup list -o wide" shows what there is`,
