@@ -131,7 +131,7 @@ func (j *Job) Parallel(ctx context.Context, branches ...func(ctx context.Context
 		return errNoWorker
 	}
 	outer, goroutine := j.steps.locate(ctx)
-	if outer.isHaltedFor(goroutine) {
+	if outer.isHalted.Load() {
 		return ErrSuspended
 	}
 	errs := make([]error, len(branches))

@@ -10,8 +10,8 @@ import (
 	"math"
 	"runtime"
 	"strconv"
-	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // branch is the handler itself, a branch of Job.Parallel, or a step's function. After ErrSuspended it
@@ -21,21 +21,24 @@ type branch struct {
 	parent    *branch
 	goroutine uint64
 	isHalted  atomic.Bool
-	// started holds the ids of the goroutines that have taken a step in it before it halted.
-	started sync.Map
 	// isJoined means that its call of Job.Parallel has returned.
 	isJoined atomic.Bool
 	isInStep bool
 	// isNested means that it runs inside a step's function, but with the handler's context.
 	isNested bool
+
+	// The mutex of the steps guards the remaining fields.
+	hasGoroutines bool
+	// busyCount counts its steps that are running or being stored, and changedAt is its last change.
+	busyCount int
+	changedAt time.Time
 }
 
-// isHaltedFor returns whether the goroutine may take no more steps in this branch. A branch of
-// Job.Parallel that sleeps does not hold up the goroutines that it had started (CLIENT-47). An unknown
-// one may have been started after the sleep, by code that has ignored ErrSuspended.
-func (b *branch) isHaltedFor(goroutine uint64) bool {
-	_, isEarlier := b.started.Load(goroutine)
-	return b.isHalted.Load() && !isEarlier
+// countBusy adds to the busy steps of this branch and of those around it. It needs the mutex.
+func (b *branch) countBusy(count int) {
+	for now := time.Now(); b != nil; b = b.parent {
+		b.busyCount, b.changedAt = b.busyCount+count, now
+	}
 }
 
 // follows returns whether this branch always comes to its steps after those of the earlier one.
@@ -66,9 +69,7 @@ func (s *steps) locate(ctx context.Context) (*branch, uint64) {
 			s.order.wakeUntil(math.Inf(1))
 		}
 		s.order.hasGoroutines, s.order.mayHaveBranches = true, true
-		if own != &s.root && !own.isHalted.Load() {
-			own.started.Store(id, true)
-		}
+		own.hasGoroutines = true
 	}
 	return own, id
 }

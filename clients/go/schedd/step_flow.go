@@ -56,6 +56,8 @@ type steps struct {
 	busyCount, newCount, changeCount int
 	// parked is closed at the end of the pass. It is nil until a step waits for that.
 	parked chan struct{}
+	// branchWaitCount says how often halting branches of Job.Parallel have waited out their grace in turn.
+	branchWaitCount int
 	// No further step begins if isOver is set.
 	isOver bool
 	// isRenewed means that a stored step has given the job further attempts (STEP-2).
@@ -202,11 +204,12 @@ func (s *steps) begin(t *ticket) bool {
 	defer s.mutex.Unlock()
 	t.turn, t.isAlone = s.order.turn, s.order.openCount == 0
 	s.order.openCount++
-	if s.isOver || t.branch.isHaltedFor(t.goroutine) {
+	if s.isOver || t.branch.isHalted.Load() {
 		return false
 	}
 	s.busy.Add(1)
 	s.busyCount++
+	t.branch.countBusy(1)
 	s.changeCount++
 	return true
 }
@@ -217,6 +220,7 @@ func (s *steps) end(t *ticket) {
 	defer s.mutex.Unlock()
 	s.order.dequeue(t)
 	s.busyCount--
+	t.branch.countBusy(-1)
 	s.busy.Done()
 	s.suspendWhenIdle()
 }
@@ -235,7 +239,7 @@ func (s *steps) halt(own *branch, goroutine uint64) error {
 		return s.stop(ErrSuspended)
 	}
 	if own != &s.root && goroutine == own.goroutine {
-		s.awaitClaims()
+		s.awaitOwnGoroutines(own)
 		own.isHalted.Store(true)
 		return ErrSuspended
 	}
@@ -254,14 +258,30 @@ func (s *steps) halt(own *branch, goroutine uint64) error {
 	return ErrSuspended
 }
 
-// awaitClaims gives a goroutine that a halting branch has just started the time to ask for its stored
-// steps (CLIENT-62). The other branches of Job.Parallel run meanwhile, and soon claim their own.
-func (s *steps) awaitClaims() {
+// awaitOwnGoroutines lets the goroutines of a halting branch of Job.Parallel go on (CLIENT-47), until they
+// have taken no step for a grace. One that has not begun yet is awaited only while a stored step is
+// unclaimed (CLIENT-62). They must not go on after the branch has got ErrSuspended, because a deferred
+// call could then close a channel, and so start a step that belongs after the sleep.
+func (s *steps) awaitOwnGoroutines(own *branch) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	deadline := time.Now().Add(s.order.startPatience)
-	for !s.isOver && s.hasUnclaimedWork() && time.Now().Before(deadline) {
-		s.pause(nil, time.After(2*time.Millisecond))
+	waitCount := s.branchWaitCount
+	for !s.isOver && s.watch.inner.Err() == nil {
+		patience := s.grace >> waitCount
+		if !own.hasGoroutines || !s.order.mayHaveBranches {
+			if patience /= 4; !s.hasUnclaimedWork() {
+				return
+			}
+		}
+		if own.busyCount == 0 && time.Since(own.changedAt) >= patience {
+			// Branches that share a semaphore halt one after the other. Halving bounds their total wait.
+			s.branchWaitCount = max(s.branchWaitCount, waitCount+1)
+			return
+		}
+		if own.hasGoroutines && s.busyCount == 0 && time.Since(s.root.changedAt) >= settleMax {
+			s.slot.lend()
+		}
+		s.pause(nil, time.After(5*time.Millisecond))
 	}
 }
 
@@ -284,6 +304,10 @@ func (s *steps) suspendWhenIdle() {
 	var grace time.Duration
 	if s.order.mayHaveBranches || s.hasUnclaimedWork() {
 		grace = s.grace
+		if s.branchWaitCount > 0 {
+			// The wait of a branch has already been a part of this grace.
+			grace -= time.Since(s.root.changedAt)
+		}
 		// The handler usually asks for its next step at once. The worker would otherwise lease another
 		// task after each step, only to give it back, which uses up the queue's rate limit.
 		s.afterIdle(min(settleMax, grace/2), s.slot.lend)

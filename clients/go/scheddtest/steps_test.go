@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -90,39 +92,74 @@ func TestSignals(t *testing.T) {
 	expectError(t, errorOf(ignored.Result(ctx)), "a signal needs a name of its own")
 }
 
-// If this fails, a goroutine in a branch of Parallel does nothing until that branch has slept.
+// If this fails, a goroutine in a branch of Parallel does nothing until that branch has slept, or it
+// does at once what belongs after the sleep, or each sleeping branch delays the replay.
 func TestSleepingBranchKeepsItsGoroutines(t *testing.T) {
 	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
 		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
 	}
 	cluster, app := scheddtest.Start(t, "--attempt-wait", "1m"), &schedd.Application{Name: "nested"}
-	nested, ends := schedd.Define[none, none]("nested"), make(chan string, 2)
+	run := func(ctx context.Context, job *schedd.Job, name string, work func()) error {
+		return errorOf(schedd.RunStep(ctx, job, name, func(context.Context, *schedd.Job) (none, error) {
+			work()
+			return none{}, nil
+		}))
+	}
+	nested, ends := schedd.Define[none, none]("nested"), make(chan error, 2)
 	nested.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (none, error) {
 		return none{}, job.Parallel(ctx, func(ctx context.Context) error {
-			run := func(name string, work func()) error {
-				return errorOf(schedd.RunStep(ctx, job, name, func(context.Context, *schedd.Job) (none, error) {
-					work()
-					return none{}, nil
-				}))
-			}
-			begun, slept, done := make(chan none), make(chan none), make(chan none)
+			begun, left := make(chan none), make(chan none)
+			defer close(left)
 			go func() {
-				defer close(done)
-				_ = run("first", func() { close(begun); <-slept })
-				ends <- fmt.Sprint("beside the sleep: ", run("second", func() {}))
+				// The branch's sleep begins during this slow step.
+				_ = run(ctx, job, "first", func() { close(begun); time.Sleep(300 * time.Millisecond) })
+				ends <- run(ctx, job, "beside the sleep", func() {})
+				<-left
+				ends <- run(ctx, job, "after the sleep", func() {})
 			}()
 			<-begun
-			err := job.Sleep(ctx, "rest", day)
-			close(slept)
-			<-done
-			// A goroutine that is started after the sleep must not skip it.
-			go func() {
-				ends <- fmt.Sprint("after it: ", run("third", func() { t.Error("too early") }) == schedd.ErrSuspended)
-			}()
-			return err
+			return job.Sleep(ctx, "rest", 30*day)
 		})
+	})
+
+	// The branches take turns, so each halts while the stored steps of the later ones are still unclaimed.
+	const branchCount = 40
+	limited, replays := schedd.Define[none, none]("limited"), make(chan time.Duration, 1)
+	limited.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (none, error) {
+		var turn sync.Mutex
+		var count int
+		var isFirstPass bool
+		branch := func(ctx context.Context) error {
+			turn.Lock()
+			defer turn.Unlock()
+			count++
+			if err := run(ctx, job, fmt.Sprint("send ", count), func() { isFirstPass = true }); err != nil {
+				return err
+			}
+			return job.Sleep(ctx, fmt.Sprint("rest ", count), time.Duration(count)*day)
+		}
+		began := time.Now()
+		err := job.Parallel(ctx, slices.Repeat([]func(context.Context) error{branch}, branchCount)...)
+		if !isFirstPass {
+			replays <- time.Since(began)
+		}
+		return none{}, err
 	})
 	cluster.Work(app)
 	must(nested.Enqueue(t.Context(), app.Client, none{}))
-	expect(t, []string{<-ends, <-ends}, "[beside the sleep: <nil> after it: true]")
+	if err := <-ends; err != nil {
+		t.Error("the step beside the sleep has not run:", err)
+	}
+	if err := <-ends; err != schedd.ErrSuspended {
+		t.Error("the step after the sleep has run early:", err)
+	}
+	handle := must(limited.Enqueue(t.Context(), app.Client, none{}))
+	catchUp(t, cluster, func() bool { return must(app.Client.Tasks.Get(t.Context(), handle.ID)).Snoozed })
+	cluster.Advance(day + time.Hour)
+	// A quarter of the grace for each branch would add up to five seconds or more.
+	if took := <-replays; took > 3*time.Second {
+		t.Error("the replay took", took)
+	} else {
+		t.Log("the replay took", took)
+	}
 }
