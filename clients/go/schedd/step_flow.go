@@ -21,6 +21,8 @@ import (
 const (
 	// A longer grace would hold a worker's slot longer in each pass of a job with goroutines.
 	graceMax = time.Second
+	// A halting branch of Job.Parallel waits at most this long for its goroutines.
+	branchWaitMax = 5 * time.Second
 	// The server has this limit too, but would refuse a step only after its work.
 	stepNameBytesMax = 200
 	// invalidStepType marks a mistake in the use of steps. No handler can catch it.
@@ -42,6 +44,8 @@ type steps struct {
 	busy    sync.WaitGroup
 	// grace is how long the handler may do other things than steps while one of its goroutines waits.
 	grace time.Duration
+	// branchWaitLimit is branchWaitMax, or less if the timeout is short.
+	branchWaitLimit time.Duration
 	// acceptsSequence is false for a cluster before 0.11.0. Each outcome then holds storing while it is sent.
 	acceptsSequence bool
 	acceptsSignals  bool
@@ -77,7 +81,8 @@ func (s *steps) allow(retryOn func(error) bool, isOnce bool) {
 // driveSteps calls a job's function, and replaces its outcome if a step has had no answer.
 func driveSteps[Out any](ctx context.Context, job *Job, handle func(context.Context) (Out, error)) (Out, error) {
 	s := job.steps
-	s.root.goroutine, s.grace = readGoroutineID(), min(graceMax, cmp.Or(job.Task.AttemptTimeout, time.Hour)/4)
+	quarter := cmp.Or(job.Task.AttemptTimeout, time.Hour) / 4
+	s.root.goroutine, s.grace, s.branchWaitLimit = readGoroutineID(), min(graceMax, quarter), min(branchWaitMax, quarter)
 	s.order.lastGoroutine, s.order.patience, s.order.startPatience = s.root.goroutine, s.grace, s.grace/4
 	result, err := callThrough(ctx, nil, nil, handle)
 	s.mutex.Lock()
@@ -259,21 +264,26 @@ func (s *steps) halt(own *branch, goroutine uint64) error {
 }
 
 // awaitOwnGoroutines lets the goroutines of a halting branch of Job.Parallel go on (CLIENT-47), until they
-// have taken no step for a grace. One that has not begun yet is awaited only while a stored step is
+// have taken no step for most of a grace. One that has not begun yet is awaited only while a stored step is
 // unclaimed (CLIENT-62). They must not go on after the branch has got ErrSuspended, because a deferred
 // call could then close a channel, and so start a step that belongs after the sleep.
+//
+// Others may be waiting for just such a call. A goroutine's step may read a pipe until the branch closes
+// it, so the wait has a limit even while steps run. And another branch may need a lock that this one
+// holds, so the last quarter of the grace is left for it to take its step before the pass ends.
 func (s *steps) awaitOwnGoroutines(own *branch) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	waitCount := s.branchWaitCount
+	deadline := time.Now().Add(s.branchWaitLimit >> waitCount)
 	for !s.isOver && s.watch.inner.Err() == nil {
-		patience := s.grace >> waitCount
+		patience := (s.grace * 3 / 4) >> waitCount
 		if !own.hasGoroutines || !s.order.mayHaveBranches {
-			if patience /= 4; !s.hasUnclaimedWork() {
+			if patience /= 3; !s.hasUnclaimedWork() {
 				return
 			}
 		}
-		if own.busyCount == 0 && time.Since(own.changedAt) >= patience {
+		if own.busyCount == 0 && time.Since(own.changedAt) >= patience || time.Now().After(deadline) {
 			// Branches that share a semaphore halt one after the other. Halving bounds their total wait.
 			s.branchWaitCount = max(s.branchWaitCount, waitCount+1)
 			return

@@ -163,3 +163,48 @@ func TestSleepingBranchKeepsItsGoroutines(t *testing.T) {
 		t.Log("the replay took", took)
 	}
 }
+
+// If this fails, a branch of Parallel that waits for its goroutines keeps back what its deferred calls
+// release. The attempt then hangs until its timeout, or another branch misses the pass.
+func TestSleepingBranchReleasesWhatOthersAwait(t *testing.T) {
+	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
+		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
+	}
+	cluster, app := scheddtest.Start(t, "--attempt-wait", "1m"), &schedd.Application{Name: "deferred"}
+	deferred := schedd.Define[bool, none]("deferred", schedd.JobOptions{Timeout: 8 * time.Second})
+	ends := map[bool]chan error{false: make(chan error, 9), true: make(chan error, 9)}
+	deferred.Handle(app, func(ctx context.Context, job *schedd.Job, isBlocking bool) (none, error) {
+		begun, left := make(chan none), make(chan none)
+		sleeper := func(ctx context.Context) error {
+			defer close(left)
+			go func() {
+				_, _ = schedd.RunStep(ctx, job, "watch", func(context.Context, *schedd.Job) (none, error) {
+					if close(begun); isBlocking {
+						<-left
+					}
+					return none{}, nil
+				})
+				_ = job.Sleep(ctx, "remind", day)
+			}()
+			<-begun
+			return job.Sleep(ctx, "rest", day)
+		}
+		return none{}, job.Parallel(ctx, sleeper, func(ctx context.Context) error {
+			<-left
+			_, err := schedd.RunStep(ctx, job, "next", func(context.Context, *schedd.Job) (none, error) {
+				return none{}, nil
+			})
+			ends[isBlocking] <- err
+			return err
+		})
+	})
+	cluster.Work(app)
+	for isBlocking := range ends {
+		must(deferred.Enqueue(t.Context(), app.Client, isBlocking))
+	}
+	for isBlocking, end := range ends {
+		if err := <-end; err != nil {
+			t.Errorf("the other branch's step has not run (isBlocking is %v): %v", isBlocking, err)
+		}
+	}
+}
