@@ -76,6 +76,14 @@ export const archiveMutants: readonly Mutant[] = [
     effect: 'a backup from a wrong clock hides all later ones',
   },
   {
+    id: 'revert-taken-for-wrong-clock',
+    rule: 'BACKUP-31',
+    file: 'engine/node/restore/reverted-log.ts',
+    find: 'reverted.add(name)',
+    replace: 'reverted.delete(name)',
+    effect: 'a restore brings back the state that a revert of the disk has abandoned',
+  },
+  {
     id: 'fast-clock-believed',
     rule: 'ARCHIVE-14',
     file: 'engine/cluster/backup/archive-times.ts',

@@ -40,6 +40,23 @@ test('the two are told apart after retention has deleted the archive between the
   await assertOrder([later, further], [9, 10, 22], [8, 88, 92], [10, 22, 24])
 })
 
+test('a revert shows even if the live backup is not archived yet', async () => {
+  await assertOrder([backup(9, 20), backup(4, 30), backup(1, 5)], [2, 0, 18], [3, 18, 32])
+})
+
+test('a revert shows even if the retained archive begins where the live log ends', async () => {
+  await assertOrder([backup(9, 20), backup(4, 30)], [3.95, 22, 28], [4.01, 28, 32], [9, 10, 22])
+  // This is one log, whose first backup after the correction of the clock has expired.
+  await assertOrder([backup(4, 30), backup(9, 20), backup(1, 5)], [9, 10, 22], [3, 22, 32])
+})
+
+test('backups whose dates agree with the log are ordered without reading a file', async () => {
+  const source = new MemoryArchive()
+  source.addEntry(2 * hourMs, 6)
+  await orderBackups(source, [backup(1, 5), backup(2, 9, manual), backup(3, 30)], 100 * hourMs)
+  assert.equal(source.readCount, 0)
+})
+
 test('a manual backup of either branch does not hide the revert', async () => {
   await assertOrder([backup(10, 40, manual), backup(9, 20), backup(3, 30)])
   await assertOrder([backup(9, 20), backup(3, 30, manual), backup(1, 5)])

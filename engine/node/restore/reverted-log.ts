@@ -10,7 +10,7 @@
 // The manifests are the same in both cases, so the archive decides. A healthy location has no such
 // pair of backups, and then nothing is read.
 
-import { namingSlackMs } from '#engine/cluster/backup/archive-segment'
+import { buildSegmentPath, namingSlackMs } from '#engine/cluster/backup/archive-segment'
 import { type ArchiveSurvey, ArchiveSurveyor } from '#engine/cluster/backup/archive-survey'
 import type { TimedRun } from '#engine/cluster/backup/archive-times'
 import { type Manifest, parseBackupTime } from '#engine/cluster/backup/backup-folder'
@@ -69,10 +69,32 @@ export async function followsRevert(
   const fromMs = (earlier[at + 1] ?? further).createdMs
   const surveyor = new ArchiveSurveyor({ ...backup, scheduleId }, fromMs)
   const archive = await surveyor.survey(source, { skipsUnreadable: true })
-  return archive === undefined || !showsWrongClock(archive, further)
+  const oldestMs = earlier.findLast((one) => one.scheduleId !== undefined)?.createdMs ?? -Infinity
+  return !archive || !showsWrongClock({ ...archive, manifest: backup }, further, oldestMs)
 }
 
-function showsWrongClock({ manifest, segments, groups }: ArchiveSurvey, further: Manifest) {
+/**
+ * Returns whether the archive has entries that a scheduled backup's own log would have named later.
+ *
+ * That log names its segments with at least the backup's date until a backup with an earlier date
+ * has succeeded (archive-target.ts). So an earlier name belongs to another log if the segment has
+ * the backup's own entry, or a later one from before the oldest backup began. Either may be all
+ * that shows a revert: the first if the server was lost right after its backup, and the second if
+ * retention has cut the abandoned log just where the live one ends.
+ */
+function hasEarlierNamedLog({ manifest, segments }: ArchiveSurvey, oldestMs: number): boolean {
+  const { scheduleId, createdMs } = manifest
+  if (scheduleId === undefined) return false
+  const position = positionOf(manifest)
+  const own = buildSegmentPath(scheduleId, createdMs - namingSlackMs)
+  return segments
+    .flatMap(({ folder, runs }) => (folder < own.folder ? runs : []))
+    .filter(({ group, last }) => group === metadataGroupId && last >= position)
+    .some(({ after, firstCutMs }) => after < position || firstCutMs < oldestMs)
+}
+
+function showsWrongClock(archive: ArchiveSurvey, further: Manifest, oldestMs: number): boolean {
+  const { manifest, segments, groups } = archive
   const position = positionOf(manifest)
   const runs = segments.flatMap((file) => file.runs).filter((run) => run.group === metadataGroupId)
   const isEarly = ({ lastCutMs }: TimedRun): boolean => lastCutMs < manifest.createdMs
@@ -82,7 +104,8 @@ function showsWrongClock({ manifest, segments, groups }: ArchiveSurvey, further:
   if (copies.some(isEarly) && !copies.every(isEarly)) return false
   // The log leads from the backup, without a gap, to entries that were archived at an earlier time.
   const reach = groups[metadataGroupId]?.last ?? 0
-  if (runs.some((run) => isEarly(run) && position < run.last && run.last <= reach)) return true
+  const leadsBack = runs.some((run) => isEarly(run) && position < run.last && run.last <= reach)
+  if (leadsBack && !hasEarlierNamedLog(archive, oldestMs)) return true
   // Retention may have deleted that part. But nobody writes to an abandoned branch, so the other
   // log is the live one if it still grew when the backup's date had come.
   return runs.some((run) => !isEarly(run) && run.last > Math.max(reach, positionOf(further)))
