@@ -133,7 +133,7 @@ test('a report that arrives after a later one frees no slot (LIMIT-2)', async ()
   rig.createTasks(40)
   const { shard } = (await rig.pass(1_000))[0] ?? assert.fail()
   const first = { ...idle, shard, sequence: 1, isFull: true }
-  await rig.shards[findHome('default', 8) - 1]?.limits.answerReport(first)
+  void rig.shards[findHome('default', 8) - 1]?.limits.answerReport(first)
   assertCount(await rig.pass(1_000), 0, 0)
 })
 
@@ -159,12 +159,12 @@ test('a line whose limits change gives back the permits that it has not fetched'
     const lines = [{ ...head, scopes, count: 3 }]
     return { ...idle, shard, sequence, isFull: sequence === 1, lines }
   }
-  await coordinator.answer(report(1, [queue]))
+  await Promise.all([coordinator.answer(report(1, [queue])), rig.pass(1)])
   // The line gets a second permit, but the shard reports only after the limit is gone.
   rig.setLimits({ queue: atOnce(2) })
   coordinator.serve()
   rig.setLimits({})
-  const { grants } = await coordinator.answer(report(2, []))
+  const [{ grants }] = await Promise.all([coordinator.answer(report(2, [])), rig.pass(1)])
   assert.deepEqual(grants, [{ id: 1, scopes: [], count: 3 }])
   coordinator.audit(true)
 })

@@ -3,6 +3,8 @@
 // rates are replicated. A new leader asks the shards what they have running and waiting.
 //   LIMIT-3. A new coordinator gives out no slot until every shard has reported its attempts, or
 //       has missed `missedHeartbeatsMax` heartbeats.
+//   LIMIT-42. The reports that arrive in one turn of the event loop are all read before any gets a
+//       permit. A node runs its shards in no order of urgency, so the first must have no advantage.
 
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
@@ -14,6 +16,7 @@ import { type PermitAnswer, type PermitReport, permitLimits } from '../limits/pe
 import { PermitQueue } from './permit-queue.ts'
 import { ShardAccount } from './shard-account.ts'
 import type { Supply } from './supply.ts'
+import { TokenHold } from './token-hold.ts'
 
 export interface CoordinatorOptions {
   readonly view: Pick<LimitView, 'limitOf' | 'version'>
@@ -40,11 +43,18 @@ export const refusal: PermitAnswer = {
   ramps: [],
 }
 
+interface PendingReport {
+  readonly report: PermitReport
+  readonly resolve: (answer: PermitAnswer | Promise<PermitAnswer>) => void
+}
+
 export class Coordinator {
   readonly #options: CoordinatorOptions
   readonly #ledger: Ledger
   readonly #queue: PermitQueue
   readonly #accounts = new Map<RaftGroupId, ShardAccount>()
+  /** The reports of this turn of the event loop (LIMIT-42). */
+  readonly #pending = new Map<ShardAccount, PendingReport>()
   #isComplete = false
   #isStopped = false
   #viewVersion = 0
@@ -55,11 +65,13 @@ export class Coordinator {
   #refill: { readonly timer: Timer; readonly atMs: number } | undefined
 
   constructor(options: CoordinatorOptions) {
-    const { clock, shards, createSupply } = options
+    const { view, clock, shards, createSupply } = options
     const ledger = new Ledger({ ...options, isComplete: () => this.#isComplete })
     this.#options = options
     this.#ledger = ledger
-    this.#queue = new PermitQueue(ledger, clock)
+    // A single shard has nobody to wait for, and a test clock may stand still.
+    const mayHold = shards.length > 1 && clock.expect === undefined
+    this.#queue = new PermitQueue(ledger, clock, mayHold ? new TokenHold(view, clock) : undefined)
     for (const shard of shards) this.#accounts.set(shard, new ShardAccount(ledger, this.#queue))
     if (createSupply !== undefined) ledger.supply = createSupply(ledger, () => this.serve())
   }
@@ -70,13 +82,38 @@ export class Coordinator {
     this.#refill?.timer.cancel()
   }
 
-  async answer(report: PermitReport): Promise<PermitAnswer> {
+  answer(report: PermitReport): Promise<PermitAnswer> {
     const account = this.#accounts.get(report.shard as RaftGroupId)
-    if (account?.accept(report) !== true) return refusal
-    this.#clockMs = Math.max(this.#clockMs, report.clockMs)
+    if (account === undefined) return Promise.resolve(refusal)
+    // A shard sends a second report only if it has a new leader, or has given up on the first.
+    if (this.#pending.has(account)) this.#answerPending()
+    if (this.#pending.size === 0) this.#options.clock.soon(() => this.#answerPending())
+    return new Promise((resolve) => this.#pending.set(account, { report, resolve }))
+  }
+
+  #answerPending(): void {
+    const accepted: (readonly [ShardAccount, PendingReport])[] = []
+    for (const [account, pending] of this.#pending) {
+      if (!this.#isStopped && account.accept(pending.report)) accepted.push([account, pending])
+      else pending.resolve(refusal)
+    }
+    this.#pending.clear()
+    if (accepted.length === 0) return
+    // A shard assumes that no line of its report is dismissed by the answer to it, so the lines are
+    // queued only after all reports have made their dismissals.
+    for (const [account, { report }] of accepted) {
+      account.queueLines(report)
+      this.#clockMs = Math.max(this.#clockMs, report.clockMs)
+    }
     this.#grant()
-    const answer = { ...account.buildAnswer(report), term: this.#options.term }
+    for (const [account, { report, resolve }] of accepted)
+      resolve(this.#buildAnswer(account, report))
     this.#followUp()
+  }
+
+  /** Hands over the shard's permits at once, but resolves only when their buckets are stored. */
+  async #buildAnswer(account: ShardAccount, report: PermitReport): Promise<PermitAnswer> {
+    const answer = { ...account.buildAnswer(report), term: this.#options.term }
     const stored = this.#ledger.storeBuckets(answer.grants.flatMap(({ scopes }) => scopes))
     if (stored === undefined || (await stored)) return answer
     // The permits never leave (LIMIT-22). Without a refund, an overloaded shard would burn tokens.

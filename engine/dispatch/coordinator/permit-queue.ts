@@ -13,6 +13,7 @@ import { type Line, LineSet } from '../lines/line-set.ts'
 import type { Ledger, Waiter } from './ledger.ts'
 import { classifyScope, type LimitScope } from '../limits/limit-view.ts'
 import type { LineReport } from '../limits/permit-calls.ts'
+import type { TokenHold } from './token-hold.ts'
 
 /** A set keeps a unit of one scope once it has been sent from scope to scope this often. */
 const missesMax = 3
@@ -101,15 +102,18 @@ export class PermitQueue {
   /** The units that sets keep while they wait for another scope (LIMIT-21). */
   readonly #kept = new Map<TargetLines, { readonly scope: LimitScope; readonly untilMs: number }>()
   readonly #clock: Clock
+  readonly #hold: TokenHold | undefined
 
-  constructor(ledger: Ledger, clock: Clock) {
+  constructor(ledger: Ledger, clock: Clock, hold: TokenHold | undefined) {
+    this.#hold = hold
     this.#ledger = ledger
     this.#clock = clock
   }
 
-  /** The monotonic time at which `grantAll` has to be called, to free a kept unit. */
+  /** The monotonic time at which `grantAll` has to be called, to free a kept or held unit. */
   get nextReleaseMs(): number {
-    return Math.min(...[...this.#kept.values()].map(({ untilMs }) => untilMs))
+    const keptUntilMs = [...this.#kept.values()].map(({ untilMs }) => untilMs)
+    return Math.min(this.#hold?.nextReleaseMs ?? Infinity, ...keptUntilMs)
   }
 
   /** Queues a line. `servedMs` is that of the line's previous report. */
@@ -119,13 +123,17 @@ export class PermitQueue {
     const line = new QueuedLine(report, keyAt, owner, this.#findOrCreateSet(report, shared))
     line.servedMs = servedMs
     line.lineSet.count += line.count
-    if (line.keyScope === undefined || !this.#ledger.waitIfBlocked(line.keyScope, line)) line.wake()
+    const sleeps =
+      line.keyScope !== undefined &&
+      (this.#ledger.waitIfBlocked(line.keyScope, line) || this.#hold?.holdBack(report, line))
+    if (sleeps !== true) line.wake()
     return line
   }
 
   remove(line: QueuedLine): void {
     if (line.keyScope !== undefined) this.#ledger.stopWaiting(line.keyScope, line)
     line.owner.waiters.delete(line)
+    this.#hold?.remove(line.queue, line)
     this.#shorten(line, line.count)
   }
 
@@ -153,6 +161,7 @@ export class PermitQueue {
       this.#kept.delete(lineSet)
       ledger.giveBack(scope, 1)
     }
+    this.#hold?.release()
     for (;;) {
       for (const lineSet of this.#open) {
         // A set that may keep a unit must first win its turn at the scope that it waited for.
@@ -202,7 +211,9 @@ export class PermitQueue {
     const { lineSet, owner, keyScope = '' } = line
     const willWake =
       line.countInSet === 0
-        ? owner.waiters.has(line) || this.#ledger.isWaiting(keyScope, line)
+        ? owner.waiters.has(line) ||
+          this.#ledger.isWaiting(keyScope, line) ||
+          this.#hold?.has(line.queue, line) === true
         : this.#open.has(lineSet) ||
           lineSet.scopes.some((scope) => this.#ledger.isWaiting(scope, lineSet))
     assert(willWake, 'DISPATCH-3: a blocked line waits for one of its limits', () => line.scopes)

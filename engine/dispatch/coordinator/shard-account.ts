@@ -63,7 +63,10 @@ export class ShardAccount implements LineOwner {
     this.#dismissed.push(id)
   }
 
-  /** Takes in a report. Returns false if it is outdated, or if an earlier one is missing. */
+  /**
+   * Takes in a report, except for its lines. Returns false if it is outdated, or if an earlier one
+   * is missing.
+   */
   accept(report: PermitReport): boolean {
     const { term, sequence, isFull } = report
     const last = this.#last
@@ -81,12 +84,16 @@ export class ShardAccount implements LineOwner {
     for (const [scope, use] of report.uses) this.#setUse(scope, use)
     for (const [scope, count] of report.refunds) this.#ledger.refund(scope, count)
     for (const target of report.unclaimed) this.#queue.dismiss(target)
-    for (const line of report.lines) this.#setLine(line)
+    return true
+  }
+
+  /** Takes in the lines of a report that has been accepted. */
+  queueLines({ lines }: PermitReport): void {
+    for (const line of lines) this.#setLine(line)
     if (this.#unspentCount <= permitLimits.unspentMax / 2) {
       for (const waiter of this.waiters) waiter.wake()
       this.waiters.clear()
     }
-    return true
   }
 
   /** Hands over the permits. From now on they count as a part of the shard's own use. */
