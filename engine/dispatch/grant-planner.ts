@@ -33,7 +33,7 @@ interface Leader {
   readonly advancer: { readonly earliestMs: number; noteParked(task: TaskRecord): void }
   readonly isActive: () => boolean
   readonly canGrant: () => boolean
-  /** Called when a pass plans grants for this node's executor. */
+  /** Called when a pass takes slots of this node's executor. */
   readonly onGrant: (startedMs: number) => void
 }
 
@@ -236,9 +236,10 @@ export class GrantPlanner {
     // A stored timer may not say that its task is a job. Such a job was only recognised above.
     this.#sorter.routeWorkerTasks(asOfMs, jobSlice)
     this.#releaseSlots(slots - taken.length)
-    const startable = this.#asking.add(taken, asOfMs)
-    if (startable.length < taken.length) this.#leader.onGrant(startedMs)
-    return startable
+    // Leasing tasks that have asked in place is no further turn. If it were, the shards that got
+    // slots in one run would not go behind those that got none.
+    if (taken.length > 0) this.#leader.onGrant(startedMs)
+    return this.#asking.add(taken, asOfMs)
   }
 
   /** Plans the grants for the nodes that have asked to steal work. */
@@ -316,7 +317,6 @@ export class GrantPlanner {
     const { sessionId } = session
     const keys = tasks.map((task) => task.key)
     const areAwaited = tasks.map((task) => isAwaited(task, replica.due.lanes))
-    this.#leader.onGrant(startedMs)
     const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
     const settle: WorkPlan['settle'] = (error, [, outcome]) => {
       const { due } = replica

@@ -135,7 +135,10 @@ export class ReadySorter {
     const mayGoOn = (): boolean =>
       this.#fitsPass('others', parked.length, bytes) && !slice.isOver && !isOverBudget()
     while (taken.length < slots && mayGoOn()) {
-      const count = Math.min(batchSize, slots - taken.length)
+      // A node that steals work gets one answer to its call, so its tasks are not paced.
+      const room = laneSet === this.#localLanes ? this.#options.limits.askPacer.takeRoom() : slots
+      const count = Math.min(batchSize, slots - taken.length, room)
+      if (count === 0) break
       const some = laneSet.take(count, slots - taken.length, asOfMs)
       isExhausted = some.length === 0
       if (isExhausted) break

@@ -26,6 +26,7 @@ import {
   isWaitList,
   parseWaitList,
   waitListKey,
+  waitListTypeOf,
 } from '#engine/dispatch/lanes/wait-list'
 import {
   type AttemptRecord,
@@ -85,6 +86,14 @@ const quickRestMs = 20
 const cachedListsMax = 256
 
 type FindLeaders = (host: string, topic: string) => PartitionLeaders | undefined
+
+/**
+ * A task that a wait list has released may pass those that wait for its host. That does not apply
+ * after a pause, which releases a whole backlog: its tail would pass its own head.
+ */
+function hasHadItsTurn({ key }: TaskRecord, { lanes }: DueTasks): boolean {
+  return lanes.wasReleased(key) && waitListTypeOf(lanes.releasedFrom(key)) !== 'pause'
+}
 
 export class ResourceQueues {
   private readonly of: LimitedResource
@@ -226,7 +235,7 @@ export class ResourceQueues {
     const target = this.breakers.findBottleneck(host, nowMs, route)
     let room = this.breakers.roomAt(host, nowMs, route)
     // Free capacity is reserved for tasks that have waited.
-    if (room >= 1 && !due.lanes.wasReleased(task.key)) {
+    if (room >= 1 && !hasHadItsTurn(task, due)) {
       room -= due.lanes.releasedCount(waitList)
       room -= this.lists?.lanes.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
     }
@@ -255,7 +264,7 @@ export class ResourceQueues {
    */
   private wouldOvertake(task: TaskRecord, waitList: string, due: DueTasks): boolean {
     const fairnessKey = buildDueExtra(task)?.fairnessKey ?? ''
-    if (fairnessKey === '' || due.lanes.wasReleased(task.key)) return false
+    if (fairnessKey === '' || hasHadItsTurn(task, due)) return false
     return due.lanes.parkedCount(waitList) > 0 || due.lanes.releasedCount(waitList) > 0
   }
 

@@ -99,6 +99,11 @@ export class WakeupScheduler {
     this.batchTimer ??= this.clock.after(waitMs, this.endBatch)
   }
 
+  /** Does the same, but does not wait for the batch. */
+  withoutBatch(scheduler: Scheduler): void {
+    if (!this.stopped) this.makeDue(scheduler)
+  }
+
   private readonly endBatch = (): void => {
     this.batchTimer = undefined
     this.batchBeganMs = this.clock.monotonicMs()

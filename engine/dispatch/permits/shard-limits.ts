@@ -6,7 +6,7 @@ import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
-import { isTooLateToStart, siblingKey, type TaskRecord } from '#machine'
+import { isTooLateToStart, qualifyQueue, siblingKey, type TaskRecord } from '#machine'
 import { coordinateByNamespace, type Coordination } from '../coordinator/coordination.ts'
 import { type WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import { type AllowanceCall, coordinateByAllowances } from '../old-peers/allowance-client.ts'
@@ -16,6 +16,7 @@ import { Coordinator, type CoordinatorOptions, refusal } from '../coordinator/co
 import { classifyScope, type LimitScope, type LimitView } from '../limits/limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from '../limits/permit-calls.ts'
 import { Overflow } from '../memory/overflow.ts'
+import { AskPacer } from './ask-pacer.ts'
 import { Permits, type PermitsOptions } from './permits.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
 
@@ -72,6 +73,7 @@ export class ShardLimits {
   readonly waiting: WaitingTasks
   readonly overflow: Overflow
   readonly view: LimitView
+  readonly askPacer: AskPacer
   readonly #options: ShardLimitsOptions
   #leadership: Leadership | undefined
   #firstSequence = 0
@@ -80,6 +82,7 @@ export class ShardLimits {
     const { view, due, agingMsOf } = options
     this.#options = options
     this.view = view
+    this.askPacer = new AskPacer(options.clock)
     this.waiting = new WaitingTasks({ due, agingMsOf, weightOf: view.weightOf.bind(view) })
     this.overflow = new Overflow(due, this.waiting, options.requestPass)
     this.waiting.listen((line) => this.permits?.noteChange(line))
@@ -92,6 +95,7 @@ export class ShardLimits {
 
   /** Called before each pass of a leader that has applied all earlier entries. */
   begin(term: number): void {
+    this.askPacer.beginPass(this.#options.due().readyCount > 0)
     const current = this.#leadership
     const allowsPermits = this.#options.allowsPermits()
     if (current?.term === term && current.allowsPermits === allowsPermits) {
@@ -165,9 +169,12 @@ export class ShardLimits {
   readonly inPlaceCondition: StartCondition = {
     waitListFor: (task, asOfMs) => {
       const scopes = this.findLackingScopes(task, asOfMs)
-      return scopes === undefined || this.#mayAskInPlace(task, scopes)
-        ? undefined
-        : nameWaitList(task)
+      if (scopes === undefined) return undefined
+      if (!this.#mayAskInPlace(task, scopes)) return nameWaitList(task)
+      // A single shard has nobody to get ahead of (LIMIT-41).
+      if (this.#options.shardCount() > 1)
+        this.askPacer.noteRequest(qualifyQueue(task.key, task.definition.queue))
+      return undefined
     },
   }
 

@@ -312,9 +312,13 @@ export class ShardSet {
    * resumed.
    */
   resourcesChanged(): void {
-    for (const { scheduler, limits } of this.shards.values()) {
+    const { wakeups } = this.node
+    for (const { scheduler, limits, local } of this.shards.values()) {
       limits.resourcesChanged()
-      this.node.wakeups.soon(scheduler)
+      // The nodes' batches end at different times. If a resumed backlog waited for them, one node
+      // would use up its keys' limits before the others had asked for their more urgent tasks.
+      if (local.replica.due.lanes.countWaitLists('pause') > 0) wakeups.withoutBatch(scheduler)
+      else wakeups.soon(scheduler)
     }
   }
 
