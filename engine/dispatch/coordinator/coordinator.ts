@@ -172,6 +172,8 @@ export class Coordinator {
       const isNeeded = account.hasNews || account.isUnknown || account.missedCount > 1
       if (!isNeeded || account.isCalled) continue
       account.isCalled = true
+      // A shard without a leader cannot fetch its permits, which would be idle until its election
+      // ends. So they go to the next lines, and the shard queues again with its next report.
       callShard(shard).catch(() => {
         if (account.isCalled) account.dropLines()
         this.serve()

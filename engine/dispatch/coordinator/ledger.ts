@@ -14,7 +14,10 @@ import type { LimitKind, LimitScope, LimitView, ScopeLimit } from '../limits/lim
 import type { ScopeUse } from '../limits/permit-calls.ts'
 import { idleMs, TokenBucket } from '../limits/token-bucket.ts'
 
-/** Tokens are handed out at most this often, so that a high rate costs few messages. */
+/**
+ * A blocked scope is woken when its next token is due, but not sooner than this. At 1,000 a second,
+ * each token would otherwise cost a call to a shard and a report.
+ */
 const refillMsMin = 10
 /** Scopes at rest are forgotten above this count. */
 const sweepFrom = 1_000

@@ -15,9 +15,16 @@ import { classifyScope, type LimitScope } from '../limits/limit-view.ts'
 import type { LineReport } from '../limits/permit-calls.ts'
 import type { TokenHold } from './token-hold.ts'
 
-/** A set keeps a unit of one scope once it has been sent from scope to scope this often. */
+/**
+ * A task under two limits needs room in both at once. If both are busy, tasks with only one limit
+ * take each slot as it becomes free, and the task starves. So after this many misses, its set keeps
+ * the next slot or token of one limit while it waits for the other. That ends with its permit.
+ */
 const missesMax = 3
-/** It keeps the unit as long as it had to wait for it, but no longer than this. */
+/**
+ * What a set keeps is idle meanwhile, and the other limit may stay full for hours. So the set gives
+ * it back after as long as it had waited for it, and after this time at the latest.
+ */
 const keepMsMax = 2_000
 
 /** The shard that a line belongs to. */
@@ -116,7 +123,10 @@ export class PermitQueue {
     return Math.min(this.#hold?.nextReleaseMs ?? Infinity, ...keptUntilMs)
   }
 
-  /** Queues a line. `servedMs` is that of the line's previous report. */
+  /**
+   * Queues a line. `servedMs` is that of the line's previous report. Without it, a key with an old
+   * backlog would be first in turn again after each report.
+   */
   add(report: LineReport, owner: LineOwner, servedMs: number): QueuedLine {
     const keyAt = report.scopes.findIndex((scope) => classifyScope(scope) === 'KEY')
     const shared = report.scopes.filter((_, at) => at !== keyAt)
@@ -220,8 +230,11 @@ export class PermitQueue {
   }
 
   /**
-   * A freed slot wakes its key's lines in all shards, but only one gets it. Without a shared limit,
-   * each of the others would now win a comparison of all heads, only to be set aside again.
+   * A line is normally set aside when it has been chosen and its key is full. But a freed slot
+   * wakes its key's lines in all shards, and each that comes too late would cost a comparison of
+   * all heads. With fifteen lines a key, that doubles the cost of a permit. So they are set aside
+   * right after the permit, until the key has room again. A shared limit would end the comparisons
+   * by itself.
    */
   #setAsideRestOfKey({ lineSet, priority, key }: QueuedLine): void {
     for (;;) {
@@ -231,7 +244,9 @@ export class PermitQueue {
   }
 
   /**
-   * A set with many keys keeps its own turns, and a key may have an older task in another set.
+   * A set with over `namedKeysMax` keys keeps their turns by itself. A key with jobs for two
+   * handlers then has a turn in each set, and its newer job could pass the older one (TURN-4). So
+   * whichever turn has come goes to the key's oldest line.
    */
   #findOldestOfKey(inTurn: QueuedLine): QueuedLine {
     let oldest = inTurn

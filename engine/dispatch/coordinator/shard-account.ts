@@ -90,6 +90,8 @@ export class ShardAccount implements LineOwner {
   /** Takes in the lines of a report that has been accepted. */
   queueLines({ lines }: PermitReport): void {
     for (const line of lines) this.#setLine(line)
+    // A full shard may have thousands of lines. If each spent permit woke them, nearly all would be
+    // set aside again at once, so they sleep until there is room for many.
     if (this.#unspentCount <= permitLimits.unspentMax / 2) {
       for (const waiter of this.waiters) waiter.wake()
       this.waiters.clear()
@@ -173,7 +175,8 @@ export class ShardAccount implements LineOwner {
     const count = report.count - (this.#grants.get(id)?.count ?? 0)
     if (count <= 0) this.#lines.delete(id)
     else this.#lines.set(id, this.#queue.add({ ...report, count }, this, before?.servedMs ?? 0))
-    // The old line leaves last, so that its fairness key keeps its turn.
+    // The old line leaves last. Otherwise its set could become empty for a moment, and forget its
+    // keys' turns and its misses (LIMIT-21) at each heartbeat.
     if (before !== undefined) this.#queue.remove(before)
   }
 

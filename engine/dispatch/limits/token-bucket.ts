@@ -9,11 +9,21 @@ import type { ScopeLimit } from './limit-view.ts'
 
 /** A scope without demand for this long begins a new slow start. */
 export const idleMs = 10_000
-/** A bucket holds at least the tokens of this time. */
+/**
+ * A bucket holds at least the tokens of this time, even if its burst is smaller. Otherwise a high
+ * rate would lose tokens whenever the coordinator's thread is busy with something else.
+ */
 const bucketMsMin = 100
-/** The whole tokens of this time may be on their way to a start, beside a full bucket. */
+/**
+ * Unspent permits count towards the bucket (LIMIT-20), except for the whole tokens of this time.
+ * Those are merely on their way to a start, and a distant shard would never reach the rate if they
+ * stopped the bucket from filling.
+ */
 const transitMs = 50
-/** Even a bucket of one token loses nothing if that token is taken this much too late. */
+/**
+ * A bucket of one token would stop filling until a timer has fired and that token is taken, so each
+ * period would be a little too long. It therefore also holds what it earns in this time.
+ */
 const latenessMs = 20
 /** Even the slowest rate is checked this often, because timers cannot be set for months. */
 const waitMsMax = 86_400_000

@@ -36,3 +36,23 @@ test('a long run yields, and reaches every shard before it repeats one', async (
   await nextTurn(systemClock)
   assert.deepEqual(order, [1, 2, 4, 1])
 })
+
+test('on a busy node, only a backlog and waiting workers are served before the batch ends (PEAK-9)', async () => {
+  const wakeups = new WakeupScheduler(systemClock, assert.ifError)
+  const served: string[] = []
+  const shardOf = (name: string, hasBacklog = false) => ({
+    grantedAtMs: 0,
+    hasBacklog,
+    runPass: () => void served.push(name),
+    serveWorkers: () => void served.push(`workers of ${name}`),
+  })
+  wakeups.paceBy({ endPass: () => 0, batchMs: () => 60_000 })
+  await new Promise((runPass) => wakeups.soon({ grantedAtMs: 0, runPass: () => runPass(0) }))
+  const steady = shardOf('steady')
+  wakeups.soon(steady)
+  wakeups.hurry(steady)
+  wakeups.soon(shardOf('backlog', true))
+  await nextTurn(systemClock)
+  wakeups.stop()
+  assert.deepEqual(served, ['workers of steady', 'backlog'])
+})

@@ -179,8 +179,10 @@ export class ShardLimits {
   }
 
   /**
-   * Tasks under a shared limit always join their lines, because the coordinator must see all of
-   * them to choose the most urgent.
+   * A task that asks in place and is refused has held a slot in vain, and costs three lines of
+   * reports instead of one. So it joins its line at once if an earlier task of its key still waits,
+   * or while the coordinator is silent. Tasks under a shared limit always do, because the
+   * coordinator must also see all of them to choose the most urgent.
    */
   #mayAskInPlace(task: TaskRecord, [scope = '', shared]: readonly LimitScope[]): boolean {
     const { permits } = this
@@ -198,8 +200,9 @@ export class ShardLimits {
   park(task: TaskRecord, waitList: string, isHostBusy: () => boolean): void {
     const { key } = task
     const line = this.permits?.held.findLine(key)
-    // Such a task keeps its permit and its place. If it had to ask again for each free
-    // connection, a task without limits would always take that connection meanwhile.
+    // A task that only lacks a connection keeps its permit and its place, until the permit expires.
+    // If it had to ask again for each free connection, a backlog without limits would always take
+    // that connection before a distant coordinator has answered.
     const keepsPermit = line !== undefined && isHostBusy()
     if (!keepsPermit) this.permits?.held.release(key)
     if (isWaitList(waitList, 'limit')) return this.waiting.park(task, waitList)
