@@ -13,6 +13,7 @@ import { countingMutants } from './counting-mutants.ts'
 import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
 import { dispatchPassMutants } from './dispatch-pass-mutants.ts'
+import { dispatchOrderMutants } from './dispatch-order-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { jobProcessMutants } from './job-process-mutants.ts'
 import { leaseMutants } from './lease-mutants.ts'
@@ -58,6 +59,7 @@ export const mutants: readonly Mutant[] = [
   ...jobProcessMutants,
   ...leaseMutants,
   ...limitMutants,
+  ...dispatchOrderMutants,
   ...machineCommandMutants,
   ...machineMutants,
   ...machineTimeMutants,
