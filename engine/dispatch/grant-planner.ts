@@ -38,7 +38,10 @@ interface Leader {
 }
 
 export class GrantPlanner {
-  /** True if this pass found ready tasks, but other shards had taken all executor slots. */
+  /**
+   * True if this pass found ready tasks, but other shards had taken all executor slots. The shard
+   * then keeps its turn at those, or it would lose it in each pass in which it starts schedules.
+   */
   isWaitingItsTurn = false
   /** True if the last pass reported an awaited result, which may have made another task due. */
   #followsAwaitedResult = false
@@ -143,7 +146,12 @@ export class GrantPlanner {
     return this.#leader.isActive() && this.#resources.some((queues) => queues.mayRelease)
   }
 
-  /** True if tasks are ready, or others wait for what the next pass would start or record. */
+  /**
+   * True if the next pass must not wait for a batch (PEAK-9), because tasks are ready, or others
+   * wait for what it would start or record. On a busy node that wait is up to 250 ms,
+   * which tasks that run one at a time would each pay: those behind a limit, an ordering key, a
+   * single connection or a sibling in their group.
+   */
   get hasBacklog(): boolean {
     const { replica, session, stealing } = this.#options
     return (
@@ -183,7 +191,10 @@ export class GrantPlanner {
     this.#stolen.sweep()
   }
 
-  /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in passes. */
+  /**
+   * Moves the workers' due tasks to their lines. An inherited backlog is sorted only in passes, or
+   * each call of a worker would add to the work that a new leader keeps short on purpose.
+   */
   offerToWorkers(asOfMs: number): void {
     if (this.#backlog.readsMax !== undefined) return
     this.#lanes.fill(asOfMs)
@@ -196,6 +207,7 @@ export class GrantPlanner {
     const { due } = this.#options.replica
     if (asOfMs > due.machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
+      // Otherwise, passes that workers bring about would write an entry for each due webhook.
       this.#lanes.fill(due.machine.clockMs)
       if (due.readyCount + this.#asking.size === 0 && !this.#sorter.mayRelease) return undefined
     }
@@ -225,7 +237,8 @@ export class GrantPlanner {
     const { replica } = this.#options
     const jobSlice = this.#sorter.beginSlice()
     this.#sorter.routeWorkerTasks(asOfMs, jobSlice)
-    // If priorities compete, the first slots may belong to other shards, so look at all of them.
+    // If priorities compete, the first slots may belong to other shards, so look at all of them. A
+    // shard with one ordinary task would otherwise see only a slot that is kept for an urgent one.
     const isContested = replica.due.readyCount > 0 && this.#localLanes.begin(startedMs)
     const wanted = isContested ? Infinity : replica.due.readyCount
     const slots = this.#options.slots.reserve(Math.min(limit, wanted))

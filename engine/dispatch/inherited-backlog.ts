@@ -12,13 +12,17 @@ import { laneOf, siblingKey, type TaskRecord } from '#machine'
 const readsPerPassMax = 512
 /** The number of timers that those leaders queue in one pass, which takes about as long. */
 const timersPerPassMax = 16_384
-/** Nothing overtakes in a lane before this many of its tasks were read. */
+/**
+ * Nothing overtakes in a lane before this many of its tasks were read. Until then the leader knows
+ * no kinds, so a new task would pass a whole backlog for its own host.
+ */
 const sampleSize = 64
 /** A shard with more due timers than this takes many passes to queue them. */
 const manyTimers = 4_096
 /**
  * Those passes are shortened to these shares, so that peers do not find the node slow, and so that
- * the shards which are still loading get most of the CPU.
+ * the shards which are still loading get most of the CPU. Passes have their full length again once
+ * fewer than `manyTimers` remain.
  */
 const shortPasses = { usual: 1 / 4, besideLoad: 1 / 16 } as const
 /** Under a lasting overload the backlog never empties, so the work ends after this many tasks. */

@@ -42,6 +42,10 @@ test('a burst is queued in batches, which go on without further steps', async ()
     wakeAt: () => {},
   })
   filler.fill(dueMs)
-  assert.ok(due.readyCount < taskCount)
+  const batchSize = due.readyCount
+  assert.ok(batchSize < taskCount)
+  // A pass that comes before the next batch collects only a few.
+  filler.fill(dueMs)
+  assert.ok(due.readyCount > batchSize && due.readyCount < 1.1 * batchSize)
   await until(() => due.readyCount === taskCount)
 })

@@ -27,8 +27,9 @@ export class LaneFiller {
   /** Collects the tasks due at `asOfMs`, and schedules further batches if one is not enough. */
   fill(asOfMs: number): void {
     const { background, due, clock, isActive, wakeAt } = this.options
-    // The scheduler calls this at every pass. If a batch is already scheduled and enough tasks are
-    // ready, the pass collects only a few, among which are those of any queue that has just joined.
+    // Every pass calls this, and a full batch would lengthen each for as long as a burst lasts. So
+    // while a batch is scheduled and enough tasks are ready, a pass collects only a few. Queues
+    // take turns in that, so it still finds another queue's task that has just become due.
     const limit = this.isFilling && due().readyCount >= collectMax ? collectMin : collectMax
     if (due().collectDue(limit, asOfMs) < collectMax || this.isFilling) return
     this.isFilling = true

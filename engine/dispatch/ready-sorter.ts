@@ -20,17 +20,19 @@ import { WaitTimeouts } from './wait-lists/wait-timeouts.ts'
 /** The maximum number of tasks that one pass moves into or out of a wait list, given the time. */
 const parkedPerPassMax = 5_000
 /**
- * Once `largeBacklogFrom` tasks are ready on a node, its leaders together move only this many in a
- * pass. A task of another queue needs several passes to start, so they must be short. Jobs are
- * moved up to three times in a pass.
+ * Once `largeBacklogFrom` tasks are due on a node, its leaders together move only this many at a
+ * time, until the backlog is nearly gone. A job of another queue needs about ten passes to start,
+ * and jobs are moved both in a pass and whenever a worker calls. If each of those moves used its
+ * whole time slice, that job would wait twice as long beside a flood of jobs.
  */
 const parkedInBacklogMax = { jobs: 256, others: 4_096 } as const
 const largeBacklogFrom = 16_384
 /** A pass also stops taking ready tasks once their payloads add up to this. */
 const bytesPerPassMax = 16 << 20
 /**
- * The size of a pass's first batch of ready tasks. It is small because each task costs a read,
- * which is wasted if no task may start.
+ * The size of a pass's first batch of ready tasks, which doubles with each further batch. Behind a
+ * full host, a pass ends after a few tasks and puts the rest of its batch back. If that batch were
+ * as large as the free slots, each pass would read hundreds of tasks in vain.
  */
 const firstBatchSize = 16
 
@@ -94,7 +96,8 @@ export class ReadySorter {
 
   park(task: TaskRecord, waitList: string, asOfMs: number): void {
     const { limits, hosts, replica } = this.#options
-    // A task whose permit has lapsed comes from the head of its line, and returns there.
+    // A task whose permit has lapsed comes from the head of its line, and returns there. If memory
+    // is short, it would otherwise go behind all the tasks that wait for a line.
     const joinsLine =
       isWaitList(waitList, 'limit') && replica.due.lanes.releasedFrom(task.key) !== waitList
     const overflow = joinsLine ? this.#overflow.divert(task) : undefined
@@ -128,6 +131,9 @@ export class ReadySorter {
       return waitList === undefined
     }
     const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
+    // Urgent tasks that ask in place fill all slots, even if their keys then refuse every one. The
+    // pass would never look blocked, and lower priorities of other queues would wait until all had
+    // asked. So after an answer that refused nearly all, those go first for one pass (TURN-7).
     laneSet.takeAfterRefusals(slots, asOfMs, admit)
     let batchSize = firstBatchSize
     let isExhausted = false
@@ -146,13 +152,15 @@ export class ReadySorter {
       const behind: string[] = []
       for (const task of some) {
         bytes += contentBytes(task)
-        // A task released from a wait list has capacity reserved, and must not queue again.
+        // Once the budget for full hosts is used up, the rest of the batch stays ready. A task that
+        // a wait list has released goes on, since it would lose the room that is reserved for it.
         if (isOverBudget() && !due.lanes.wasReleased(task.key)) behind.push(task.key)
         else admit(task)
       }
       for (const key of behind.toReversed()) due.putBackReady(key, asOfMs)
     }
-    // A pass also ends early at a record on disk.
+    // If blocked tasks have cut this pass short, other queues may use the slots that it has left
+    // (TURN-7). A pass also ends at a record on disk, which only the ratio of blocked tasks shows.
     if (isMostlyBlocked(parked.length, taken.length) || !mayGoOn()) laneSet.noteSorting(parked)
     laneSet.takeBelowSorting(slots - taken.length, asOfMs, admit)
     // More tasks may be ready than one pass examines, or other shards may not use their slots.

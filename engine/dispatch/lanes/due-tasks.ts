@@ -43,7 +43,10 @@ import { ReadyLanes } from './ready.ts'
 import { agedShareOneIn } from './turns.ts'
 import { handshakeWaitList, orderWaitList } from './wait-list.ts'
 
-/** Timers due within this time are checked first, so that stale ones do not wake the leader. */
+/**
+ * A cancelled task leaves its timer behind, which would make the leader write an entry only to
+ * advance the clock. So the timers that are due within this time are checked before it sleeps.
+ */
 const checkAheadMs = 1_000
 
 export class DueTasks implements QueueListener {
@@ -293,7 +296,11 @@ export class DueTasks implements QueueListener {
     timers.aheadOfPresent.insert({ ...timerOfTask(task), dueMs }, qualifyQueue(task.key, queue))
   }
 
-  /** Lets a ready task overtake the others with its fairness key, if they have its due time. */
+  /**
+   * Lets a ready task overtake the others with its fairness key, so that it can use a connection
+   * that has just been opened (REUSE-7). It does so only if they have its due time, because those
+   * have no order among them.
+   */
   moveReadyToFront(key: string): boolean {
     const { tasks } = this.#state
     return this.lanes.moveToFront(key, (first) => {
@@ -306,7 +313,8 @@ export class DueTasks implements QueueListener {
 
   /**
    * Moves a taken task to a wait list, where it goes last by default. With `byAge`, it goes first
-   * if it is older than the task that is first now.
+   * if it is older than the task that is first now. That is for a task which returns with its
+   * permit and finds its host full: later tasks have joined the host's list while it was away.
    */
   park(key: string, waitList: string, place?: 'byAge'): void {
     const task = this.#state.tasks.read(key)

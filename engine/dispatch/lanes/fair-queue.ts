@@ -74,7 +74,10 @@ export class FairQueue {
   readonly #flows = new Map<string, Flow>()
   readonly #queues = new Map<string, QueueTasks>()
   readonly #turns = new Rotation<QueueTasks>()
-  /** This queue goes next, without using up a turn of its own. */
+  /**
+   * This queue goes next, in a slot that a blocked backlog has left unused (TURN-7). Nobody else
+   * could have had that slot, so the queue keeps its own turn. It is cleared when a task is taken.
+   */
   #extraTurn: QueueTasks | undefined
 
   constructor(waitList: string, storage: LaneStorage) {

@@ -7,7 +7,7 @@ import { createPrng } from '#base/prng'
 import { listSeeds } from '#seeds'
 import { noShare } from './fair-queue.ts'
 import { ReadyLanes } from './ready.ts'
-import { waitListKey } from './wait-list.ts'
+import { orderWaitList, waitListKey } from './wait-list.ts'
 
 const forWorkers = waitListKey({ type: 'work', queue: 'n/q', handler: '', priority: 0 })
 
@@ -144,3 +144,34 @@ for (const list of [{ type: 'handshake' }, { type: 'archive', untilMs: 1 }] as c
     )
   })
 }
+
+/** Adds the keys `a0`, `a1` and so on for each queue `n/a`. */
+function fillLanes(queues: string, count: number): ReadyLanes {
+  const lanes = new ReadyLanes()
+  for (const queue of queues) {
+    const share = { ...noShare, origin: { type: 'queue', queue: `n/${queue}` } } as const
+    for (let at = 0; at < count; at += 1) lanes.add(`${queue}${at}`, 0, share)
+  }
+  return lanes
+}
+
+test('TURN-7: wanted queues share the extra turns, which cost them none of their own', () => {
+  const lanes = fillLanes('abc', 3)
+  const takeExtra = () => lanes.prioritizeQueues(0, (queue) => queue !== 'n/c') && lanes.take(0)
+  assert.deepEqual([takeExtra(), takeExtra(), takeExtra()], ['a0', 'b0', 'a1'])
+  assert.deepEqual([lanes.take(0), lanes.take(0), lanes.take(0)], ['a2', 'b1', 'c0'])
+})
+
+test('a task that has waited for its predecessor gets no turn apart from its queue', () => {
+  const lanes = fillLanes('a', 3)
+  const share = { ...noShare, origin: { type: 'queue', queue: 'n/a' } } as const
+  lanes.addParked('next', orderWaitList, { lane: 0, share })
+  lanes.releaseKey('next')
+  const taken = Array.from({ length: 4 }, () => lanes.take(0))
+  assert.deepEqual(taken, ['a0', 'a1', 'a2', 'next'])
+  assert.equal(lanes.wasReleased('next'), false)
+})
+
+test('a load from disk fetches the next records of all queues in a lane', () => {
+  assert.deepEqual(fillLanes('ab', 10).listNext(0, 4), ['a0', 'a1', 'b0', 'b1'])
+})

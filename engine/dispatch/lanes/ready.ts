@@ -414,7 +414,8 @@ function findReleaser({ flow: { origin } }: KeyTasks): string {
 /** Returns the origin with which a task returns from a wait list to the ready lanes. */
 function buildNextOrigin(waitList: string, parked: Origin): Origin {
   const type = waitListTypeOf(waitList)
-  // A task that has only waited for its predecessor has no capacity reserved.
+  // A task that has only waited for its predecessor has no capacity reserved. In a flow of their
+  // own, such tasks would also get every other turn of their queue.
   if (type === 'order') return parked
   // If queues shared a flow, a task could pass the unread, more urgent ones of its own (TURN-7).
   if (type === 'pause' || type === 'handshake' || type === 'archive')

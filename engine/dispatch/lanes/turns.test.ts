@@ -33,3 +33,31 @@ test('queues take turns, keys by their weights, and a key keeps its due order (T
   assert.equal(play({ key: 'x', weight: 3, ...waited(1) }, { key: 'y' }), 'aaabaaabaa')
   assert.equal(play({}, waited(1)), 'bbbbbbbbbb')
 })
+
+/** Returns an aged and an urgent head of one queue. */
+function buildPair(queue: string): [Head, Head] {
+  return [
+    { ...plain, queue, ...waited(3) },
+    { ...plain, queue, priority: 3 },
+  ]
+}
+
+test('TURN-2: the aged tasks of queues that never compete each get their share', () => {
+  const turns = new Turns()
+  const pairs = Array.from('abcde', buildPair)
+  const served: string[] = []
+  for (let round = 0; round < 5; round += 1) {
+    for (const heads of pairs) {
+      const head = turns.choose(heads) ?? assert.fail('no head was chosen')
+      turns.charge(head, heads)
+      if (head.priority === 0) served.push(head.queue)
+    }
+  }
+  assert.equal(served.join(''), 'abcde')
+})
+
+test('TURN-2: a start that does not happen earns the aged tasks nothing', () => {
+  const [turns, heads] = [new Turns(), buildPair('n/q')]
+  for (let count = 0; count < 4; count += 1) turns.charge(heads[1], heads)?.()
+  assert.equal(turns.choose(heads), heads[1])
+})

@@ -8,13 +8,20 @@ import { defined } from '#base/assert'
 import { Heap, type HeapItem } from '#base/heap'
 import { type Head, Rotation, type TurnTaker } from '#engine/dispatch/lanes/turns'
 
-/** If more fairness keys of one priority wait in a set, a single head stands for all of them. */
+/**
+ * Each fairness key has a head of its own, so that keys can take exact turns across shards. With
+ * thousands of customers, every message to a gateway would list them all. So while more keys than
+ * this wait at one priority, a single head stands for them, and the set keeps their turns.
+ */
 export const namedKeysMax = 32
 
 export interface Line extends HeapItem, Omit<Head, 'clockMs' | 'turnMs'> {
   /** The number of tasks with which the line waits in its set. Only the set changes it. */
   countInSet: number
-  /** When the line last ended its key's turn. It keeps this time while it is out of the set. */
+  /**
+   * When the line last ended its key's turn. A limited line leaves the set whenever it has no
+   * permit. If it forgot this time, it would return with its old due time, and always go first.
+   */
   servedMs: number
 }
 

@@ -93,3 +93,12 @@ test('a frequent fairness key gets its own account, even after thousands of othe
   assert.ok(key === 'large' && count > 950, `${key} has ${count} of its 1,000 charges`)
   assert.ok(accounts.list().length < 40)
 })
+
+test('BACKLOG-6: an eviction frees a batch, since it has to scan its shard', () => {
+  const pool = new GreedyPool()
+  const account = pool.want('n/q', 5_000)
+  const beforeCount = limit * (1 + reserveShare / 2) + 1
+  account.count = beforeCount
+  applyMemoryRule([pool], limit)
+  assert.ok(beforeCount - account.count > 1, `it has ${account.count} of ${beforeCount} left`)
+})

@@ -13,7 +13,10 @@ import { divideFairly } from './fair-shares.ts'
 
 /** The size of the reserve, as a part of the limit. It must last from one tick to the next. */
 export const reserveShare = 0.1
-/** An eviction scans its shard, so it frees at least this part of the reserve. */
+/**
+ * An eviction scans its shard, so it frees at least this part of the reserve. Otherwise a tenant
+ * that grows by one task at each tick would cause a scan at each tick.
+ */
 const evictedShareMin = 1 / 32
 
 /** Sets the shares of all accounts in the pools of a node's shards, and returns those accounts. */
