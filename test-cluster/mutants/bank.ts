@@ -14,6 +14,7 @@ import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
 import { dispatchPassMutants } from './dispatch-pass-mutants.ts'
 import { dispatchOrderMutants } from './dispatch-order-mutants.ts'
+import { dispatchPermitMutants } from './dispatch-permit-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { jobProcessMutants } from './job-process-mutants.ts'
 import { leaseMutants } from './lease-mutants.ts'
@@ -60,6 +61,7 @@ export const mutants: readonly Mutant[] = [
   ...leaseMutants,
   ...limitMutants,
   ...dispatchOrderMutants,
+  ...dispatchPermitMutants,
   ...machineCommandMutants,
   ...machineMutants,
   ...machineTimeMutants,

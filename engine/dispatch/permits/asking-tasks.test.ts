@@ -1,5 +1,5 @@
 // Checks the webhooks that ask for their key's permit in place (LIMIT-34). A failure means that
-// such a task starts against a change or out of order, or that it keeps a slot or a permit for long.
+// such a task starts against a change or out of order, or keeps a slot or a permit for long.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

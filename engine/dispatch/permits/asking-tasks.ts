@@ -63,7 +63,8 @@ export class AskingTasks {
 
   /**
    * Whether a task can now be leased that should not wait for a batch (PEAK-9). Either others wait
-   * for it, or it has a scarce token, which would be lost if the leader changed meanwhile.
+   * for it, or it has a scarce token. A leader that hands over its shard during the wait loses that
+   * token, and under an hourly limit the task would then start an hour late.
    */
   get hasUrgentPermit(): boolean {
     const { lanes } = this.#options.due()

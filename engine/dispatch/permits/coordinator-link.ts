@@ -14,7 +14,12 @@ import {
 import type { ScopeUses } from './scope-uses.ts'
 import { idleMs } from '../limits/token-bucket.ts'
 
-/** A heartbeat checks this many lines, and repeats those that another limit may hold by now. */
+/**
+ * The coordinator names the limit that blocks a line only in the answer to a report of that line,
+ * and another limit may block it later. So each heartbeat checks this many lines in turn, and
+ * repeats those whose blocker is uncertain. Checking all would cost a million visits a second
+ * beside a million blocked keys, only to keep `task explain` up to date.
+ */
 const linesPerHeartbeat = 50
 
 /** A line that needs permits. */
@@ -72,7 +77,10 @@ export class CoordinatorLink<D extends Demand> {
   readonly #repeated = new Set<D>()
   #sequence = 0
   #coordinatorTerm = 0
-  /** The first counts only this shard's reports. */
+  /**
+   * The first counts only this shard's reports, and the second those of the whole node. An answer
+   * to another shard ends only the second, since this shard's own report may still be stuck.
+   */
   readonly #silences: readonly Silence[]
   #isStopped = false
   #heartbeat: Timer | undefined
@@ -96,6 +104,7 @@ export class CoordinatorLink<D extends Demand> {
   /**
    * Whether the coordinator has been silent for so long that nobody should wait for it. If each
    * shard had to find that out by itself, they would block the node's slots one after another.
+   * The next valid answer ends this.
    */
   get isAway(): boolean {
     const limitMs = this.#options.clock.monotonicMs() - permitLimits.askMs
@@ -134,6 +143,8 @@ export class CoordinatorLink<D extends Demand> {
     const changes = this.uses.takeChanges(isFull)
     const lines = this.#takeChangedLines().concat(this.#requests.splice(0))
     const count = changes.length + this.#refunds.size + lines.length + this.unclaimed.size
+    // Spending a permit of a concurrency limit changes no use, and so needs no report. But the
+    // coordinator stops at `unspentMax`, and a wide limit would then stall until the heartbeat.
     const hasSpent = this.#knownUnspentCount - this.unspentCount > permitLimits.unspentMax / 4
     if (count === 0 && !isFull && !this.isReportDue && !hasSpent) return
     const answered = this.#nextAnswer
@@ -171,6 +182,8 @@ export class CoordinatorLink<D extends Demand> {
     }
     if (!isValid || tookMs > permitLimits.timeoutMs) {
       this.needsFullReport = true
+      // One lost report is repaired at once. If the repair fails too, the coordinator is probably
+      // being elected, and every shard would call it in a loop.
       if (report.isFull) clock.after(permitLimits.retryMs, resume)
       else resume()
       return
@@ -181,7 +194,10 @@ export class CoordinatorLink<D extends Demand> {
     resume()
   }
 
-  /** The coordinator dismisses before it reads a report's lines, so it has those again. */
+  /**
+   * Notes that the coordinator has dropped these lines, so that they need not be withdrawn. It
+   * dismisses before it reads a report's lines, so it has those of the same report again.
+   */
   #noteDismissed(ids: readonly number[], reported: readonly LineReport[]): void {
     const queued = new Set(reported.map(({ id }) => id))
     for (const id of ids) if (!queued.has(id)) this.demands.get(id)?.noteDismissed()
@@ -245,7 +261,10 @@ export class CoordinatorLink<D extends Demand> {
     return [...this.#ramps].map(([scope, { fromMs }]) => [scope, nowMs - fromMs])
   }
 
-  /** A scope that has not been heard of for long may have gone idle. */
+  /**
+   * A scope that has not been heard of for long may have gone idle. If a new coordinator resumed
+   * its old slow start, a cold receiver would get the full rate at once.
+   */
   #forgetOldRamps(): void {
     const oldestMs = this.#options.clock.monotonicMs() - idleMs
     for (const [scope, { toldMs }] of this.#ramps) if (toldMs < oldestMs) this.#ramps.delete(scope)

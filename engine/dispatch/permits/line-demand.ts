@@ -91,7 +91,11 @@ export class LineDemand implements Demand {
     return wasAsking
   }
 
-  /** A blocker stays the same until its next token, or for good if it is the line's only limit. */
+  /**
+   * Returns whether a heartbeat may skip the line (LIMIT-40). A rate blocks it until the next token
+   * is due, and a concurrency limit for good if it is the line's only limit. So keys that wait an
+   * hour for their tokens are not reported over and over.
+   */
   isBlockerCertain(nowMs: number): boolean {
     if (this.blocker?.kind !== 'concurrency') return nowMs < this.blockedUntilMs
     const hasRate = this.#view.limitOf(this.blocker.scope)?.ratePerSecond !== Infinity

@@ -30,7 +30,7 @@ for (const [name, limits, scope, states] of [
       () => rig.remove('a1'),
       () => rig.remove('a2'),
     ]) {
-      await step()
+      await Promise.resolve(step())
       rig.permits.planReports()
       await rig.pass()
       const use = rig.coordinator.uses[scope]
@@ -120,6 +120,7 @@ test('a new or rebuilt leader reports the attempts and lines that it finds (LIMI
 test('a shard without limits plans no reports, but answers a coordinator that calls', async () => {
   const rig = await PermitRig.start({})
   rig.create('a1')
+  rig.create('b1', { handler: 'job' })
   rig.plan()
   assert.deepEqual([rig.commit(), rig.clock.timerCount], ['a1', 0])
   await rig.callShard()

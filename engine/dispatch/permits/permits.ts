@@ -38,7 +38,10 @@ import { type WaitCount, WaitCounts } from './wait-counts.ts'
 
 /** How often unspent permits are checked for their age. */
 const expiryCheckMs = 25
-/** A lease that is given back within this time gets its whole tokens back. */
+/**
+ * A lease that is given back within this time gets its whole tokens back. That covers a worker that
+ * declines a job at once. With a deduction for the round trip, a fast rate would get nothing back.
+ */
 const fullRefundMs = 250
 
 export interface PermitsOptions {
@@ -141,6 +144,7 @@ export class Permits {
 
   /**
    * Sends each coordinator what has changed, once for all changes in this turn of the event loop.
+   * A pass that parks thousands of tasks thus causes one report. Without limits, it sets no timer.
    */
   planReports(): void {
     const { view, clock } = this.#options
@@ -306,7 +310,10 @@ export class Permits {
     return (this.#options.view.limitOf(scope)?.concurrentMax ?? Infinity) < Infinity
   }
 
-  /** Reports again whatever a change of the limits concerns. A new leader reports everything. */
+  /**
+   * Reports again whatever a change of the limits concerns, and no other line. Otherwise each edit
+   * of one customer's limit would send all blocked ones again. A new leader reports everything.
+   */
   #followView(): void {
     const { view, due, homeOf } = this.#options
     const changed = this.#limits && findChangedScopes(this.#limits, view.summary)
@@ -356,7 +363,10 @@ export class Permits {
     if (demand === undefined) return
     if (request === undefined) demand.noteGranted(count)
     const { offeredMs, validMs } = permitLimits
-    // A permit waits longer if the nodes are slow, or if its lapse would dismiss many lines.
+    // An unclaimed permit blocks its limit, so it waits only briefly for a worker. But the offer
+    // and the order must travel first, and on a slow network every permit would expire meanwhile.
+    // An expiry also dismisses many lines, which must all be reported again, so each line adds a
+    // millisecond. The wait never exceeds a permit's validity.
     const waitMs = offeredMs + 4 * link.roundTripMs + link.demands.size
     const untilMs = this.#options.clock.monotonicMs() + Math.min(waitMs, validMs)
     for (let i = 0; i < neededCount; i += 1) {
@@ -403,8 +413,10 @@ export class Permits {
   }
 
   /**
-   * Takes a task whose permit has expired out of the ready lanes. If it stayed, tasks with new
-   * permits would queue behind it on a busy node, and theirs would expire too.
+   * Returns a task whose permit has expired from the ready lanes to the head of its line. On a node
+   * without free slots, no pass would find that it lacks a permit. The line's next permit would
+   * then go to a later task, which would start first. A task that waits for its host stays there,
+   * and joins its line when the host releases it.
    */
   #returnToLine(key: string, { handler, queue }: TaskLine): void {
     const { due, waiting } = this.#options
@@ -416,7 +428,11 @@ export class Permits {
     else waiting.park(task, waitListKey({ type: 'limit', scope: queue }))
   }
 
-  /** Queues a refused line. A limit that is not its key's would refuse its whole set too. */
+  /**
+   * Queues a refused line, and its neighbours too unless only its own key's limit has refused it.
+   * If a full queue has jobs of a thousand keys, workers would otherwise order one job of each key
+   * in vain, instead of those of other queues. That ends when a permit finds no free worker.
+   */
   #enterQueue({ line, blocker, isQueued }: LineDemand): void {
     const isShared =
       !isQueued && blocker !== undefined && !blocker.scope.startsWith(`${line.queue}/`)

@@ -70,7 +70,8 @@ export class ScopeUses {
       const limit = this.#view.limitOf(scope)
       const use = this.#measure(scope, limit !== undefined && limit.concurrentMax < Infinity)
       const known = this.#known.get(scope) ?? unused
-      // Only a rate depends on whether a permit has been spent (LIMIT-20).
+      // Only a rate depends on whether a permit has been spent (LIMIT-20). A task under a mere
+      // concurrency limit thus needs one report to ask and one to end, and none in between.
       const hasRate = limit?.ratePerSecond !== Infinity
       if (use.used === known.used && (use.unspent === known.unspent || !hasRate)) continue
       if (use.used === 0) this.#known.delete(scope)

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { waitListKey } from '../lanes/wait-list.ts'
+import { waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { permitLimits } from '../limits/permit-calls.ts'
 import { PermitRig, queueScope, rate, shardMs, slots } from './testing/permit-rig.ts'
 
