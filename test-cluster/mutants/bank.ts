@@ -12,9 +12,12 @@ import { contentMutants } from './content-mutants.ts'
 import { countingMutants } from './counting-mutants.ts'
 import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
+import { dispatchGatewayMutants } from './dispatch-gateway-mutants.ts'
+import { dispatchMatcherMutants } from './dispatch-matcher-mutants.ts'
 import { dispatchPassMutants } from './dispatch-pass-mutants.ts'
 import { dispatchOrderMutants } from './dispatch-order-mutants.ts'
 import { dispatchPermitMutants } from './dispatch-permit-mutants.ts'
+import { dispatchTakerMutants } from './dispatch-taker-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { jobProcessMutants } from './job-process-mutants.ts'
 import { leaseMutants } from './lease-mutants.ts'
@@ -56,6 +59,9 @@ export const mutants: readonly Mutant[] = [
   ...creationIndexMutants,
   ...deliveryMutants,
   ...dispatchPassMutants,
+  ...dispatchGatewayMutants,
+  ...dispatchMatcherMutants,
+  ...dispatchTakerMutants,
   ...groupMutants,
   ...jobProcessMutants,
   ...leaseMutants,

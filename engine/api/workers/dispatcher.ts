@@ -17,7 +17,10 @@ import { linkLimits, type ShardLink, toInterestKey } from './shard-link.ts'
 import { type KnownOffer, nameOffer } from './shard-offers.ts'
 import { type Choice, headStartMs, WorkerCohort } from './worker-cohort.ts'
 
-/** The shards keep announcing a cohort's work this long after its last poll, for its next one. */
+/**
+ * The shards keep announcing a cohort's work this long after its last stream or poll has ended. A
+ * worker that polls only when it has a free slot would otherwise ask every shard each time.
+ */
 const lingerMs = 60_000
 /** Above this number, cohorts without workers forget whose turn it is. */
 const cohortsMax = 1_000
@@ -185,11 +188,16 @@ export class Dispatcher {
       this.#takers.delete(taker)
       this.#takers.set(taker, cohort)
     }
+    // A share holds for one round. The other gateways have had their chance by the next one, and if
+    // their workers are busy, the rest of an urgent offer must not be passed by a less urgent one.
     for (const some of all) for (const offer of some) offer.share = offer.count
     for (const [shard, call] of calls) this.#lease(link(shard as RaftGroupId), call)
   }
 
-  /** A slot that waits for a shard is looked at again, since the shard may never answer. */
+  /**
+   * Plans another round for a slot that is held back. No message arrives when its head start ends,
+   * or when the shard that it waits for becomes overdue.
+   */
   #planRetry(): void {
     this.#retry ??= this.#options.clock.after(headStartMs, () => {
       this.#retry = undefined
@@ -234,6 +242,10 @@ export class Dispatcher {
   }
 }
 
+/**
+ * Takes back the picks that got no task, for example because another gateway was faster. An aged
+ * task would otherwise lose its one start in five to an empty order (TURN-2).
+ */
 function undoUnfilled(choices: readonly Choice[], tasks: readonly TaskRecord[]): void {
   const byPriority = Map.groupBy(tasks, ({ definition }) => definition.priority)
   for (const { offer, undo } of choices) if (!byPriority.get(offer.priority)?.pop()) undo?.()

@@ -45,7 +45,10 @@ export const leaseTtlSpan = {
 
 /** A worker without a free slot sends this value as `max_tasks`. */
 const noTasks = -1
-/** A poll with a shorter wait could end before a task that is already due has been announced. */
+/**
+ * A poll with a shorter wait asks all shards for their offers first. A script that creates a task
+ * and then polls without a wait could otherwise be answered before the task has been announced.
+ */
 const announcedWithinMs = 500
 /** The answer to a result waits this long at most for a turn at the tasks that are on offer. */
 const nextTurnMsMax = 100

@@ -33,7 +33,10 @@ export const linkLimits = {
   pollMs: 2_000,
   /** One of this many polls asks for all sessions, so that the ended ones are forgotten. */
   pollsPerFullList: 200,
-  /** Free slots wait this long for a shard's lease call, and then go to the other shards. */
+  /**
+   * Free slots wait for a shard's lease call if that shard has the most urgent task. A frozen shard
+   * must not stop all workers, so after this time its offers are ignored until the call ends.
+   */
   overdueMs: 500,
   /** The maximum number of touches in one call. */
   itemsPerCallMax: 256,

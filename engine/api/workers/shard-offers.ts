@@ -10,7 +10,11 @@ export interface KnownOffer extends Offer {
   readonly interest: string
   /** The number of its tasks that this gateway has not ordered yet. */
   count: number
-  /** How many of them the next order may take, so that other gateways' workers get some too. */
+  /**
+   * How many of them the next round may order. All gateways hear of a burst at once, and the one
+   * nearest to the leader would take it whole while the others' workers idle. So each begins with
+   * an equal part, and may order the rest from its next round on.
+   */
   share: number
 }
 

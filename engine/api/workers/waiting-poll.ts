@@ -139,7 +139,11 @@ export class WaitingPoll implements Taker {
     else this.#result.resolve(this.#leased)
   }
 
-  /** Ends a poll whose time is up, unless it is about to get a task. */
+  /**
+   * Ends a poll whose time is up, unless it is about to get a task. A poll without a wait would
+   * otherwise come back empty whenever its shard is busy with another worker's order. It stays
+   * while tasks are on offer, until `latestMs`.
+   */
   endIfIdle(): void {
     const { clock, latestMs, hasWork } = this.#options
     this.#timer.cancel()

@@ -1,12 +1,23 @@
 // The workers at one gateway that take the same tasks. A cohort remembers whose turn it is, and
 // chooses the offer that its next free slot goes to (dispatch/lanes/turns.ts).
+//
+// A free slot normally goes to the best offer at once. It is held back if a more urgent task is
+// likely to need it in a moment, which three deadlines control. None of them is a timer of its own:
+// the dispatcher asks again every `headStartMs` while a slot is held back.
+//
+//   #defersUntilMs       The end of a head start for tasks of a higher priority (`#defers`).
+//   #awaitsDiskUntilMs   The end of a wait for a leader of 0.9.0 to read a task (`#awaitsDisk`).
+//   #ignoresDiskUntilMs  The end of the rest that follows such a wait, if it was in vain.
+//
+// Each kind of wait is followed by a longer time without it, so neither can starve the cohort. The
+// two kinds are independent, except that the wait for a disk is checked only outside a head start.
 
 import type { Interest } from '#engine/dispatch/workers/work-calls'
 import { Turns } from '#engine/dispatch/lanes/turns'
 import { type ShardLink, toInterestKey } from './shard-link.ts'
 import { type KnownOffer, nameOffer } from './shard-offers.ts'
 
-/** How long a lower priority waits behind tasks that are ordered, but may not start after all. */
+/** How long a lower priority waits in `#defers`. A lease call usually returns within this time. */
 export const headStartMs = 20
 /** A slot waits this long for a shard's disk. After a wait in vain, none does for a while. */
 const diskWait = { msMax: 1_000, restMs: 10_000 } as const
@@ -75,7 +86,12 @@ export class WorkerCohort {
     return { offer, undo }
   }
 
-  /** Whether the turn belongs to a task that a leader of version 0.9.0 is still reading. */
+  /**
+   * Returns whether the slot waits for a task that a leader of version 0.9.0 is still reading. Such
+   * a leader keeps only the front of a backlog in memory. If workers empty that front before it is
+   * refilled, lower priorities would pass the rest. The wait ends when the task is offered. If that
+   * takes a second, the disk is probably stuck, and no slot waits for it for ten seconds.
+   */
   #awaitsDisk(open: readonly KnownOffer[], offers: readonly KnownOffer[], nowMs: number): boolean {
     const mayWait = nowMs >= this.#ignoresDiskUntilMs && offers.some(isUnread)
     const next = mayWait ? this.#turns.choose([...open, ...offers.filter(isUnread)]) : undefined
@@ -89,14 +105,22 @@ export class WorkerCohort {
   }
 
   /**
-   * More urgent tasks may still need their permits, for which this one would race them. Or they may
-   * have been left to other gateways, whose workers could all be busy.
+   * Returns whether the slot waits for a higher priority of which this gateway may order no more.
+   * Two scenarios need that:
+   *
+   * - The urgent tasks are ordered, but have yet to ask for their permits. If a queue may run only
+   *   one task, an order to a quicker shard would take that permit for a less urgent one.
+   * - The gateway has ordered its share of them, and left the rest to other gateways. If their
+   *   workers are all busy, this slot should take one of the rest in the next round.
+   *
+   * The wait ends when the shard's answer replaces its offer, or else after `headStartMs`.
    */
   #defers({ priority }: KnownOffer, offers: readonly KnownOffer[], nowMs: number): boolean {
     const isAhead = (other: KnownOffer): boolean =>
       other.priority > priority && other.share === 0 && (other.isLimited || other.count > 0)
     if (!offers.some(isAhead)) return false
-    // Each wait is followed by a time without one, so that it cannot starve anything.
+    // A steady flow of urgent orders must not starve the lower priorities. So each wait is followed
+    // by twice as long without one.
     if (this.#defersUntilMs === undefined || nowMs > this.#defersUntilMs + 2 * headStartMs)
       this.#defersUntilMs = nowMs + headStartMs
     return nowMs < this.#defersUntilMs

@@ -63,7 +63,8 @@ export class TaskPicker {
       const head = pick
         ? this.#findHead(order, pick)
         : this.#options.chooseHead(this.#findLineSets(order.interests), asOfMs)
-      // Each handler's set keeps its own turns, and the key may have an older task in another.
+      // With too many fairness keys to name, the shard chooses the key. Each handler's set keeps
+      // its own turns, so the chosen key may have an older task under another handler (TURN-4).
       const isByTurn = pick !== undefined && head?.turnMs !== undefined
       const oldest = isByTurn ? this.#findHead(order, { ...pick, key: head.key }) : head
       const task = oldest?.line.tasks.first()
@@ -77,12 +78,14 @@ export class TaskPicker {
         limits.waiting.remove(task.id)
         continue
       }
+      // A pause would also be found before the grant, but then each line would cost one order.
       const paused = pauses.pausedScopeOf(task.key, task.line.queueId, task.line.concurrencyKey)
       if (paused !== undefined) {
         if (due.takeTask(task.key, asOfMs)) due.park(task.key, paused)
         continue
       }
-      // If the offered task is gone, another shard may have an older one than this shard's next.
+      // A gateway hears of a cancel up to 100 ms late. This shard's next task may be far newer than
+      // those of other shards, so the pick stays empty, and the gateway compares the offers again.
       const offeredMs = pick?.dueMs ?? Infinity
       if (task.dueMs > offeredMs && limits.waiting.wasWithdrawn(offeredMs)) return undefined
       if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined

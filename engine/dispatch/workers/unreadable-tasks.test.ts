@@ -1,4 +1,4 @@
-// Tests the leader's memory of refused tasks with a backlog that is too large for a test cluster.
+// Tests the leader's memory of refused tasks, also with a backlog too large for a test cluster.
 // A failure means that tasks with a removed argument are handed out for ever, and never run.
 
 import assert from 'node:assert/strict'
@@ -45,4 +45,22 @@ test('JOB-4: deleted tasks make room for others', () => {
   offerAll()
   for (let number = 1; number <= tasksMax; number += 1) waiting.delete(`default/${number}`)
   assert.deepEqual([offerAll(), offerAll()], [1, 0])
+})
+
+const job = { key: 'default/a', number: 1, nextAttemptAtMs: 0, definition } as TaskRecord
+
+test('JOB-4: a task is kept from a version that has refused it for a second, if that can help', () => {
+  const unreadable = new UnreadableTasks(() => job)
+  unreadable.decide(job, refusal, { own: 'old', others: ['new'] }, 0)
+  assert.ok(unreadable.isKeptFrom('old', job, 999))
+  assert.ok(!unreadable.isKeptFrom('old', job, 1_000))
+  assert.ok(!unreadable.isKeptFrom('new', job, 0))
+  unreadable.decide(job, refusal, { own: 'new', others: ['old'], expectedUntilMs: 60_000 }, 0)
+  assert.ok(!unreadable.isKeptFrom('old', job, 0), 'no version is left to try')
+})
+
+test('JOB-4: a task that may run without a field is due at once, but only the first time', () => {
+  const unreadable = new UnreadableTasks(() => job)
+  const refuse = () => unreadable.decide(job, refusal, versions, 0).outcome
+  assert.deepEqual([refuse(), refuse()], ['NOT_SENT', 'SNOOZED'])
 })

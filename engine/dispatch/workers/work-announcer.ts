@@ -20,9 +20,15 @@ import type { LeaderContext } from '../pass/work-plan.ts'
 
 /** The maximum number of waiting long polls. Beyond it, the oldest is answered early. */
 const pollsMax = 1_000
-/** New tasks are announced at once, but that tasks have left only after this time. */
+/**
+ * New tasks are announced at once, but that tasks have left only after this time. Otherwise each
+ * lease would cost a message to every gateway. An outdated offer costs only an empty order.
+ */
 const departuresMs = 100
-/** A gateway that still has workers polls again within this time after an answer. */
+/**
+ * A gateway that still has workers polls again within this time after an answer. Until then the
+ * shard counts as watched, so that a job which arrives between two polls is sorted without delay.
+ */
 const nextPollWithinMs = 100
 
 /** At least this many of the latest polled orders are kept. */

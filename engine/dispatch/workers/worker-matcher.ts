@@ -343,7 +343,12 @@ export class WorkerMatcher {
     return undefined
   }
 
-  /** A pause or a throttled key applies to a whole line, so no worker need try its other tasks. */
+  /**
+   * Moves the rest of a line behind a task that a throttled key or a pause has held back. Only an
+   * order finds that out. If 10,000 jobs of a throttled key stayed on offer, a free slot would make
+   * 10,000 empty orders before it got the job behind them. The tasks return when their wait list is
+   * released. A pass moves at most `parkedPerPassMax`, and the next order moves more.
+   */
   private parkLine(line: TaskLine, waitList: string, asOfMs: number): void {
     const due = this.options.due()
     for (let next = line.tasks.first(); next && this.parksLeft > 0; next = line.tasks.first()) {
