@@ -10,7 +10,7 @@ import { soloRaftGroup } from './solo-raft-group.ts'
 
 /** By default the catalog is empty, and nothing is limited. */
 export function createSoloLimits(
-  { clock, replica }: { readonly clock: Clock; readonly replica: ShardReplica },
+  { clock, replica }: { readonly clock: Clock; readonly replica: Pick<ShardReplica, 'due'> },
   { table }: SoloTable = new SoloTable(),
 ): ShardLimits {
   const limits: ShardLimits = new ShardLimits({

@@ -150,3 +150,42 @@ test('a webhook is repeatable only if an unknown outcome would be retried (REUSE
   assert.equal(check({}, { ...rule, kinds: ['CONNECT'], action: 'SUCCEED' }), false)
   assert.equal(check({}, { ...rule, kinds: ['DNS'], action: 'FAIL' }), true)
 })
+
+function buildWebhook(headers: Record<string, string>, changes: Partial<TaskRecord> = {}) {
+  const webhook = { url: 'https://receiver.example/', method: 1, headers }
+  const plain = buildTask({ webhook })
+  const retry = { ...defaultRetryPolicy, maxAttempts: 2 }
+  const task = { ...plain, definition: { ...plain.definition, retry }, ...changes }
+  const context = { shard: 1, trace: { traceparent: 'ours', tracestate: '' } }
+  const attempt = buildAttempt(task, splitSpec(task.definition.spec), context)
+  return typeof attempt === 'string' ? assert.fail(attempt) : attempt
+}
+
+test("a receiver is told a run's nominal time, and a maximum that allows for uncounted attempts", () => {
+  const origin = { scheduleKey: 'n/s', nominalMs: 3 }
+  const changes = { origin, extra: { attemptsBefore: 4 } }
+  const { scheduledMs, scheduleId, maxAttempts } = buildWebhook({}, changes as Partial<TaskRecord>)
+  assert.deepEqual(
+    { scheduledMs, scheduleId, maxAttempts },
+    { scheduledMs: 3, scheduleId: 's', maxAttempts: 6 },
+  )
+})
+
+test('a target that sets its own traceparent header gets no second one', () => {
+  assert.match(JSON.stringify(buildWebhook({})), /ours/)
+  assert.doesNotMatch(JSON.stringify(buildWebhook({ TraceParent: 'theirs' })), /ours/)
+})
+
+test('a message with new content gets a stamp of its own (CONTENT-2)', () => {
+  const queue = { connection: 'mq', headers: {}, nats: { subject: 's' } }
+  const stamps = [undefined, 7, 8].map((index) => {
+    const task = { ...buildTask({ queue }), extra: index && { revision: { index } } } as TaskRecord
+    const attempt = buildAttempt(task, splitSpec(task.definition.spec), {
+      shard: 1,
+      stampedFrom: 0,
+    })
+    assert.ok(typeof attempt === 'object' && attempt.message !== undefined)
+    return attempt.creationStamp
+  })
+  assert.equal(new Set(stamps).size, 3)
+})

@@ -38,3 +38,21 @@ test('after a pause, the rate of attempts doubles each second until it is unlimi
   clock.pass(slowStartMs)
   assert.equal(rate.room(clock.monotonicMs()), Infinity)
 })
+
+test('an idle time within the slow start saves up no burst, and a higher rate waits less', () => {
+  const clock = new FrozenClock()
+  const resumedMs = clock.wallMs()
+  const rate = new SlowStart(clock, () => resumedMs)
+  rate.room(clock.monotonicMs())
+  clock.pass(900)
+  assert.equal(rate.room(clock.monotonicMs()), slowStartPerSecond / 10)
+  clock.pass(5_000)
+  rate.recordHeldBack()
+  assert.equal(Math.round(rate.endPass()), 31, 'it takes this long to earn 200 starts')
+})
+
+test('a resume time from a clock that was far ahead slows nothing', () => {
+  const clock = new FrozenClock()
+  const rate = new SlowStart(clock, () => clock.wallMs() + 3_600_000)
+  assert.equal(rate.room(clock.monotonicMs()), Infinity)
+})
