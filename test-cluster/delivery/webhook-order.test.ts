@@ -101,3 +101,18 @@ test("only other hosts' tasks pass the backlog that a new leader sorts (LEADER-3
       order.toSorted((a, b) => a - b),
     )
   }))
+
+test("runs that the node aborts for their successors do not open their host's breaker", () =>
+  playScene({ nodes: 1, shards: 1, answer: () => ({ delayMs: 20_000 }) }, async (scene) => {
+    const spec = { cron: ['*/3 * * * * *'] }
+    const schedule = {
+      scheduleId: 's',
+      spec,
+      overlapPolicy: 'OVERLAP_POLICY_CANCEL_OTHER',
+      taskTemplate: webhookTo('app'),
+    } as const
+    await scene.call('CreateSchedule', { schedule })
+    await scene.pass(45)
+    const delaysMs = scene.requests().map(({ fromMs, scheduledMs }) => fromMs - scheduledMs)
+    assert.ok(delaysMs.length >= 14 && Math.max(...delaysMs) < 200, delaysMs.join())
+  }))

@@ -85,6 +85,7 @@ test('a request to steal is answered after one round of refusals', (t) => {
 const changes: Record<string, (scene: Scene) => Promise<unknown>> = {
   'is cancelled': (scene) => scene.call('CancelTask', { taskId: 't-0' }),
   'is paused': (scene) => scene.call('PauseQueue', { queueId: 'q' }),
+  'has its key paused': (scene) => scene.call('PauseKey', { queueId: 'q', key: 'customer-0' }),
   'moves to a key that is full': (scene) =>
     scene.call('UpdateTask', {
       task: { taskId: 't-0', concurrencyKey: 'customer-1' },
