@@ -23,6 +23,7 @@ export function* takeBlockedFollowers(
   limit: number,
 ): Generator<TaskRecord> {
   if (refused.length === 0) return
+  // If a task of the queue got its permit, most of its keys are probably free, and keep asking.
   const passing = new Set(permitted.map(nameWaitList))
   let leftCount = limit
   for (const task of refused.filter((one) => !passing.has(nameWaitList(one)))) {
@@ -32,6 +33,7 @@ export function* takeBlockedFollowers(
       const from = due.lanes.parkedCount(hostList) > 0 ? hostList : ''
       const next = due.peekLane(task.definition.priority, from)
       if (next === undefined || next.nextAttemptAtMs > asOfMs) break
+      // The first task that has another queue or host, or needs no permit, keeps its turn.
       if (hosts.nameWaitList(next) !== hostList) break
       if (limits.findLackingScopes(next, asOfMs) === undefined) break
       if (due.takeTask(next.key, asOfMs) !== undefined) yield next

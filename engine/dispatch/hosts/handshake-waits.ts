@@ -16,7 +16,11 @@ import type { StartCondition } from '../pass/start-conditions.ts'
 
 /** The queue gains room although no attempt ends, so a shard with waiting tasks polls it. */
 const recheckMs = 20
-/** All shards see the same room. The tasks of those that come too late are read in vain. */
+/**
+ * A shard releases at most this many tasks for the queue's room, because all shards see the same
+ * room. If sixteen of them each filled it, the tasks of fifteen would be read and parked again. The
+ * next pass releases more if room is left.
+ */
 const releasedMax = 64
 
 /** The shards of a node share these. */
@@ -117,11 +121,13 @@ export class HandshakeWaits implements StartCondition {
   release(limit: number): void {
     const due = this.#shard.due()
     this.#releaseWarmed(limit)
+    // A sweep visits every key, so it waits until half of them are stale.
     if (this.#keyCount > 2 * this.waitingCount) this.#sweep()
     if (this.waitingCount === 0) return this.#lanes.leave(handshakeWaitList)
     this.#wakeIn(recheckMs)
     const room = Math.min(this.#backlog.room, releasedMax)
-    // Released tasks of a low priority may wait long for a slot, and must not block urgent ones.
+    // Tasks that were released earlier count against the room, but one more always goes. Released
+    // tasks of a low priority may wait long for a slot, and an urgent one would wait behind them.
     const count = Math.max(room - due.lanes.releasedCount(handshakeWaitList), Math.min(room, 1))
     this.#lanes.release(handshakeWaitList, handshakeWaitList, count, this.#nowMs)
   }
@@ -144,7 +150,10 @@ export class HandshakeWaits implements StartCondition {
     return isTooLateToStart(task, asOfMs, this.#shard.due().machine.level) ? undefined : origin
   }
 
-  /** A task that has waited for its host or for a permit does not queue behind the others again. */
+  /**
+   * Counts the waiting tasks to which a new one leaves the queue's room. A task that comes from a
+   * wait list has had its turn there. If it queued again, it would lose its place each time.
+   */
   #countAhead({ key, definition: { priority } }: TaskRecord): number {
     if (this.#shard.due().lanes.wasReleased(key)) return 0
     return this.#lanes.countAhead(handshakeWaitList, handshakeWaitList, priority, this.#nowMs)

@@ -194,7 +194,8 @@ export class HeldAdmissions {
   noteSuccess(key: string, token: number): void {
     const leased = this.#leased.get(key)
     const admission = leased?.token === token ? leased.admission : undefined
-    // A slow route would take its connections back before it is known to be slow (LIMIT-32).
+    // A slow success waits for its commit, which is when its route becomes known as slow. Until
+    // then the route's backlog would take the connection back, ahead of other routes (LIMIT-32).
     if (admission && this.#options.monotonicMs() - admission.atMs < routeLimits.slowMs)
       this.#breakers.free(admission)
   }
@@ -236,7 +237,12 @@ export class HeldAdmissions {
     this.#planned.clear()
   }
 
-  /** A former leader waits only one sweep for a result to be recorded: the shard may be down. */
+  /**
+   * Frees the admissions that a former leader has kept, once their attempts have ended. It waits
+   * one sweep for the new leader to record a result, so that the breaker learns of timeouts.
+   * Otherwise a hanging route would get all connections a second time. It waits no longer, because
+   * the shard may be down.
+   */
   sweepAsFollower(due: DueTasks | undefined, session: RunningAttempts): void {
     if (due !== undefined) this.settleAttempts(due)
     for (const one of this.#leased.filter(({ task, token }) => !session.isExecuting(task, token))) {

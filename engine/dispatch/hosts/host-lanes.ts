@@ -18,9 +18,15 @@ export class HostLanes {
   readonly #turns: HostTurns
   /** This shard's lane sets, keyed by wait list. */
   readonly #places = new Map<string, Place>()
-  /** The number of tasks that this pass has released for each target, from any queue. */
+  /**
+   * The number of tasks that this pass has released for each target. Several queues may wait for
+   * one host, and each would otherwise release a task for the same free connection.
+   */
   readonly #released = new Map<string, number>()
-  /** Each target's last result of `countAhead` in this pass. Its tasks are mostly alike. */
+  /**
+   * Each target's last result of `countAhead`. Counting visits every shard's wait lists, and a
+   * burst would repeat that for each of its tasks. Another queue, priority or pass counts anew.
+   */
   readonly #ahead = new Map<string, { waitList: string; priority: number; count: number }>()
 
   constructor(shard: Contender, turns: HostTurns) {

@@ -12,11 +12,17 @@ import type { HostLanes } from './host-lanes.ts'
 /** The most tasks that a pass releases from a wait list because they now belong on another. */
 const refiledPerPassMax = 128
 /**
- * A host also gains room when its throttling wears off, its limit is raised or the node becomes
- * less busy. Suspect routes must hear more often that tasks still wait for them.
+ * A sleeping list looks at its host this often, because a host also gains room without an attempt's
+ * end: its throttling wears off, its limit is raised or the node becomes less busy. A host with
+ * suspect routes is visited more often. Its slow routes leave connections to the others only for a
+ * second after those were last seen waiting (LIMIT-32).
  */
 const recheckMs = { plain: 1_000, suspect: 500 } as const
-/** Room that was left for another shard, which may not use it, is offered again after this time. */
+/**
+ * A shard that has left a connection to another's more urgent task looks again after this time. If
+ * that shard has meanwhile lost the task or its leadership, no event would offer the connection
+ * again.
+ */
 const retryMs = 20
 
 interface HostList extends HeapItem {
@@ -114,7 +120,9 @@ export class HostWaitLists {
 
   /**
    * Releases the first tasks of a wait list as long as they obey another route, so that they move
-   * to its list. A backlog that waited before its route failed would block the tasks behind it.
+   * to its list. Suppose that a thousand tasks for /report wait ahead of one for /mail, and /report
+   * begins to fail. On the shared list, /mail would wait until all of them have been tried. The
+   * move ends at the first task that belongs here.
    */
   #refile({ waitList, host, route }: HostList, due: DueTasks): boolean {
     let hasRefiled = false
@@ -133,9 +141,11 @@ export class HostWaitLists {
     const { host, route } = list
     const isSuspect = this.#breakers.suspectsOf(host) !== undefined
     const periodMs = isSuspect ? recheckMs.suspect : recheckMs.plain
-    // Rounding lets the lists share one pass.
+    // All lists wake at the same multiples of the period. Otherwise a thousand full hosts would
+    // cause a thousand passes a second.
     const recheckAtMs = (Math.floor(nowMs / periodMs) + 1) * periodMs
     const probeAtMs = this.#breakers.explainWait(host, nowMs, route)?.untilMs ?? 0
+    // An open breaker admits nothing before its next probe, and that probe must not be late.
     if (probeAtMs <= nowMs) list.wakeAtMs = recheckAtMs
     else list.wakeAtMs = isSuspect ? Math.min(probeAtMs, recheckAtMs) : probeAtMs
     this.#awake.delete(list)

@@ -71,16 +71,27 @@ export const concurrencyKeys: LimitedResource = {
   },
 }
 
-/** One scheduler pass's budget for moving tasks to hosts' wait lists. Each move costs a read. */
+/**
+ * One pass's budget for moving tasks to hosts' wait lists. A move costs a read, and gains something
+ * only if it lets the pass reach tasks for other hosts. So the backlog of a slow or dead host is
+ * moved at one unit a task, while the moves of a host that will soon have room cost more.
+ */
 export const hostMovesPerPassMax = 32
 /**
- * The budget charged for a move if the host will probably have room soon. Such moves are
- * discouraged, because the task would only be read twice.
+ * The cost of a move if the host has only just got its first requests. Most hosts answer within
+ * milliseconds, and the start of every burst would be parked and read twice. A host that fails, or
+ * stays silent for `hostLimits.freshMs`, counts as slow.
  */
 const quickMoveWeight = 8
-/** A move costs one more for every this many responses that its host gave in the last second. */
+/**
+ * A move costs one more for every this many responses that its host gave in the last second. A
+ * burst to a fast host therefore stays in the ready lanes, for as long as the host stays fast.
+ */
 const answersPerWeight = 128
-/** The pause after a pass that moved tasks of a fast host. An attempt that ends cuts it short. */
+/**
+ * The pause after a pass that moved tasks of a new or fast host. Passes that followed at once would
+ * park the burst after all. An attempt that ends cuts the pause short.
+ */
 const quickRestMs = 20
 
 const cachedListsMax = 256
@@ -105,7 +116,11 @@ export class ResourceQueues {
   private readonly turns: HostTurns
   private lists: HostWaitLists | undefined
   private readonly findLeaders: FindLeaders | undefined
-  /** The cost of a move while a new leader sorts its backlog, and otherwise undefined. */
+  /**
+   * The cost of a slow host's move while a new leader sorts its backlog, and otherwise undefined.
+   * That leader has to park the whole backlog again, which the usual budget would spread over
+   * sixteen times as many passes.
+   */
   private sortingCost: number | undefined
   private moved = 0
   private metQuick = false

@@ -56,7 +56,11 @@ export interface ShardLimitsOptions {
 /** A shard that cannot be reached in this time loses its place to the others. */
 const callShardTimeoutMs = 500
 
-/** How many tasks follow one that got a permit, and then found a pause or a failing host. */
+/**
+ * When a task has got a permit and then finds a pause or a failing host, this many more leave its
+ * line without permits, since the same probably holds them back. Otherwise each task of a paused
+ * backlog would cost a round trip to the coordinator. One that is not held back rejoins the line.
+ */
 const followersMax = 100
 
 interface Leadership {

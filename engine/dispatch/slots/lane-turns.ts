@@ -37,11 +37,16 @@ interface Ticket {
 }
 
 /**
- * Other shards may pass a lane set for this long (TURN-6). Strict turns would leave room unused
- * whenever the next shard has an entry in flight.
+ * Other shards may pass a lane set of the same priority for this long (TURN-6). Strict turns would
+ * leave room unused whenever the next shard has an entry in flight. Without any turns, the shard
+ * whose attempts end would take their room back until its backlog is gone. A lane set's wait begins
+ * anew with each of its starts.
  */
 const patienceMs = 250
-/** Describing a lane costs a read for each lane set, so the result is kept for this long. */
+/**
+ * A lane's description is kept for this long. It costs a read in each shard, which every single
+ * slot would otherwise pay. Aging takes seconds or more, so it is hardly delayed.
+ */
 const headTtlMs = 100
 
 export class LaneTurns {
@@ -109,6 +114,7 @@ export class LaneTurns {
       const lanes = laneSet === own || shard.canGrant() ? shard.due().lanesInUse(waitList) : []
       for (const lane of sinceMs.keys()) if (!lanes.includes(lane)) sinceMs.delete(lane)
       for (const lane of lanes) {
+        // A lane that begins to wait now goes before one that gets a start in this millisecond.
         if (!sinceMs.has(lane)) sinceMs.set(lane, nowMs - 1)
         counts.set(lane, (counts.get(lane) ?? 0) + sizeOf(laneSet, lane))
       }
@@ -137,7 +143,9 @@ export class LaneTurns {
       else left.delete(lane)
       return count > 0
     }
-    // A ticket lapses if its task has gone, or if a more urgent task has arrived since.
+    // A ticket lapses if its task has gone, or if a more urgent task has arrived since. An aged
+    // ticket stays, because its turn is already counted. If it lapsed whenever the urgent shard
+    // looked first, the aged tasks would never start (TURN-2).
     const valid = this.#tickets.filter(claim)
     const top = Math.max(...left.keys())
     this.#tickets = []

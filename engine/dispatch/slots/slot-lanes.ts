@@ -9,7 +9,11 @@ import { isLoadingTimers } from '#engine/shard/due-index-loader'
 import { qualifyQueue, type TaskRecord } from '#machine'
 import { type Contender, LaneTurns, type LaneSet } from './lane-turns.ts'
 
-/** A lower lane may hold a blocked backlog too. After this many of its tasks, the next is tried. */
+/**
+ * A lower lane may hold a blocked backlog too, as when two campaigns are resumed at once. Reading
+ * it whole would make the pass long, and hide the lanes below it. So after this many blocked tasks,
+ * their queues count as being sorted, and the next lane is tried.
+ */
 const parkedPerLaneMax = 32
 
 export class SlotLanes {
@@ -75,7 +79,12 @@ export class SlotLanes {
     this.#turns.refusedCount += refused.length
   }
 
-  /** Treats the slots that such tasks have held as unused ones of this turn (TURN-7). */
+  /**
+   * Treats the slots that refused tasks have held as unused ones of this turn (TURN-7). When
+   * thousands of urgent tasks have keys that are full, each takes a slot while it asks for its
+   * permit. No pass then leaves a slot unused, yet nothing starts, and other queues would wait
+   * until all of those tasks have asked. Each refusal counts for one turn only.
+   */
   takeAfterRefusals(slots: number, asOfMs: number, admit: (task: TaskRecord) => boolean): void {
     const unusedCount = Math.min(slots, this.#turns.refusedCount)
     this.#turns.refusedCount = 0
@@ -97,6 +106,7 @@ export class SlotLanes {
     if (unusedCount === 0 || !this.#isContested) return sorting.clear()
     const due = this.#laneSet.shard.due()
     const top = Math.max(...sorting.values())
+    // The other half stays free for the urgent tasks that the next passes may find able to start.
     let room = Math.floor(unusedCount / 2)
     for (const lane of due.lanesInUse().filter((one) => one < top)) {
       // A task must not take a permit or a connection from an unread, more urgent one of its queue.

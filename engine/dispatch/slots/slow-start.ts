@@ -1,6 +1,7 @@
 // Limits the rate of attempts for a short time after a cluster pause ends. Hours of backlog become
-// due at once, and would otherwise flood the receivers and delay clients. The limit is a token
-// bucket whose rate doubles every second.
+// due at once, and would otherwise flood the receivers and delay clients.
+//   PAUSE-4. For `slowStartMs` after the cluster is resumed, a node's attempts take tokens from a
+//       bucket whose rate doubles every second.
 
 import type { Clock } from '#base/clock'
 
@@ -8,7 +9,7 @@ import type { Clock } from '#base/clock'
 export const slowStartMs = 10_000
 /** The number of attempts that a node may start in the first second. */
 export const slowStartPerSecond = 200
-/** Unused rate accumulates for at most this long. */
+/** Unused rate accumulates for at most this long, so that a late pass sends no burst. */
 const burstMs = 100
 /**
  * The scheduler waits until about this many attempts may start, because a small batch costs nearly

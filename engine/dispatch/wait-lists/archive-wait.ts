@@ -14,8 +14,12 @@ import type { StartCondition } from '../pass/start-conditions.ts'
  * continuous backup promises.
  */
 export const archiveWaitMsMax = 10_000
-/** Tasks that were changed within the same time slot of this length share a wait list. */
+/**
+ * Tasks that were changed within the same interval of this length share a wait list. Each pass
+ * visits every list, so a bulk update must not create one for each task.
+ */
 const slotMs = 250
+/** No event tells the leader of an upload, so it asks this often while a task waits. */
 const recheckMs = 50
 
 export interface ShardArchive {
@@ -70,6 +74,8 @@ export class ArchiveWait implements StartCondition {
     const name = waitListKey({ type: 'archive', untilMs })
     const slot = this.slots.get(name) ?? { untilMs, index: 0, versions: new Map() }
     this.slots.set(name, slot)
+    // Only a new version raises the index. In a busy shard the log is always ahead of the archive,
+    // so a released task would otherwise be parked again until its longest wait is over.
     if (slot.versions.get(task.key) !== task.version) {
       slot.versions.set(task.key, task.version)
       slot.index = appliedIndex()

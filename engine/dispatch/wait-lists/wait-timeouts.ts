@@ -25,9 +25,16 @@ import { itemBytes, type LeaderContext, type WorkPlan } from '../pass/work-plan.
 
 /** The maximum number of tasks that one log entry ends. */
 export const endsPerEntryMax = 256
-/** A task past its maximum age whose host is slow but responding is rechecked after this time. */
+/**
+ * A task past its maximum age goes on waiting while its host is slow but responds. No event tells
+ * it when that host dies, so it is checked again after this time. A shorter time would read a slow
+ * host's whole backlog again and again.
+ */
 const recheckMs = 60_000
-/** Stale timers are swept above this count, and then whenever the count has doubled. */
+/**
+ * A task that leaves its wait list leaves its timer behind, which may be due only in days. Those
+ * are swept above this count, and then whenever the count has doubled.
+ */
 const sweepFrom = 4_096
 
 export class WaitTimeouts {
