@@ -18,6 +18,9 @@ import { dispatchPassMutants } from './dispatch-pass-mutants.ts'
 import { dispatchOrderMutants } from './dispatch-order-mutants.ts'
 import { dispatchPermitMutants } from './dispatch-permit-mutants.ts'
 import { dispatchTakerMutants } from './dispatch-taker-mutants.ts'
+import { dispatchExecutorMutants } from './dispatch-executor-mutants.ts'
+import { dispatchHostMutants } from './dispatch-host-mutants.ts'
+import { dispatchSlotMutants } from './dispatch-slot-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { jobProcessMutants } from './job-process-mutants.ts'
 import { leaseMutants } from './lease-mutants.ts'
@@ -62,6 +65,9 @@ export const mutants: readonly Mutant[] = [
   ...dispatchGatewayMutants,
   ...dispatchMatcherMutants,
   ...dispatchTakerMutants,
+  ...dispatchExecutorMutants,
+  ...dispatchHostMutants,
+  ...dispatchSlotMutants,
   ...groupMutants,
   ...jobProcessMutants,
   ...leaseMutants,
