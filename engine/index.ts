@@ -95,7 +95,8 @@ async function serve(
       calls.answer(path, request, call)
     const gateway = { routes: new Routes(serviceNames), answer, onError }
     const [api, signIn] = [new RestGateway(gateway), new SignInRoutes(node, gateway)]
-    const options = { log, health, api, signIn, security, refusals: calls.refusals }
+    const { refusals, gatewayAuditor } = calls
+    const options = { log, health, api, signIn, security, refusals, gatewayAuditor }
     await adminPort.serve(createAdminRoutes(node, options), node.health.reachedLimits.record)
   } catch (error) {
     await calls.close()

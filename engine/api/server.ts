@@ -85,6 +85,7 @@ import { taskService } from './tasks/task-handlers.ts'
 import { awaitedMethods } from './workers/awaited-service.ts'
 import { AdoptedQueues } from './workers/adopted-queues.ts'
 import { WorkerGateway } from './workers/gateway.ts'
+import { type GatewayAuditor, repairWarning } from './workers/gateway-auditor.ts'
 import {
   createQuickWorkerList,
   listAllWorkers,
@@ -159,6 +160,10 @@ export function buildApiHandlers(node: ApiNode): Api {
     tracer,
     isCutOff,
     writeGate,
+    audit: {
+      isConstant: node.environment.auditsFully === true,
+      onMismatch: (mismatch) => warn(repairWarning, { mismatch }),
+    },
   })
   node.cluster.workersHere = () => workersHere(gateway)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
@@ -261,6 +266,7 @@ export interface PublicServer {
   ): Promise<object>
   /** Logs the calls that access control refuses. It is undefined if access control is off. */
   readonly refusals: Refusals | undefined
+  readonly gatewayAuditor: Pick<GatewayAuditor, 'repairCount'>
   close(): Promise<void>
 }
 
@@ -348,6 +354,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
       return handle(request as never, createCallContext(node.clock, timeoutMs, call))
     },
     refusals: guard?.refusals,
+    gatewayAuditor: gateway.auditor,
     setServing: (serving, service) =>
       health.setStatus(service ?? '', serving ? 'SERVING' : 'NOT_SERVING'),
     close: async () => {

@@ -7,6 +7,7 @@ const dispatcher = 'engine/api/workers/dispatcher.ts'
 const cohort = 'engine/api/workers/worker-cohort.ts'
 const link = 'engine/api/workers/shard-link.ts'
 const offers = 'engine/api/workers/shard-offers.ts'
+const auditor = 'engine/api/workers/gateway-auditor.ts'
 
 export const dispatchGatewayMutants: readonly Mutant[] = [
   {
@@ -272,5 +273,37 @@ export const dispatchGatewayMutants: readonly Mutant[] = [
     find: 'a.term - b.term || ',
     replace: '',
     effect: 'no job starts after a change of leader',
+  },
+  {
+    id: 'gateway-audits-once',
+    rule: 'WORKER-15',
+    file: auditor,
+    find: 'const auditIntervalMs = 1_000',
+    replace: 'const auditIntervalMs = Infinity',
+    effect: 'a leaked reservation costs a worker its slot for good',
+  },
+  {
+    id: 'audit-overlooks-orders',
+    rule: 'WORKER-15',
+    file: auditor,
+    find: 'taker instanceof StreamTaker ? taker.worker : taker',
+    replace: 'taker',
+    effect: 'the audit frees credits whose jobs are on their way',
+  },
+  {
+    id: 'lost-taker-not-restored',
+    rule: 'WORKER-16',
+    file: dispatcher,
+    find: 'for (const [taker, cohort] of missing) this.#takers.set(taker, cohort)',
+    replace: '',
+    effect: 'a worker that has dropped out of the rounds stays idle',
+  },
+  {
+    id: 'busy-link-not-freed',
+    rule: 'WORKER-17',
+    file: auditor,
+    find: 'link.forgetLeaseCall()',
+    replace: '',
+    effect: 'a shard that counts as busy is never asked again',
   },
 ]

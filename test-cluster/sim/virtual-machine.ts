@@ -7,6 +7,7 @@ import type { Clock, Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { Handler } from '#engine/api/request/status'
 import { type Api, buildApiHandlers } from '#engine/api/server'
+import { repairWarning } from '#engine/api/workers/gateway-auditor'
 import type { Executor, WebhookLimits } from '#engine/delivery/attempt'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeEnvironment } from '#engine/node/process/environment'
@@ -252,9 +253,9 @@ export class VirtualProcess {
   /** When the failure of the state store was first observed. */
   failedSinceMs: number | undefined
   handlers: Readonly<Record<string, Handler>> | undefined
+  api: Api | undefined
   private readonly sim: MachineContext
   private readonly machine: VirtualMachine
-  private api: Api | undefined
   /** For each open stream, the function that tells its worker that it has ended. */
   private readonly streamEnds = new Set<() => void>()
   private peers: VirtualPeers | undefined
@@ -434,7 +435,7 @@ export class VirtualProcess {
       void this.stop().then(() => event.type === 'removed' || this.machine.startLater(0))
       return
     }
-    if (event.type === 'warning' && event.message === rebuildWarning) {
+    if (event.type === 'warning' && [rebuildWarning, repairWarning].includes(event.message)) {
       const mismatch = `${this.machine.name}: ${JSON.stringify(event.fields)}`
       if (this.machine.mismatches === undefined) this.sim.violated(mismatch)
       else this.machine.mismatches.push(mismatch)

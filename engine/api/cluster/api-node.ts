@@ -35,6 +35,7 @@ export interface ApiNode {
     readonly random: RandomInt
     readonly tracer?: TaskTracer | undefined
     readonly route?: Route
+    readonly auditsFully?: boolean
     readKeyFile(path: string): string
   }
   readonly router: Router

@@ -51,6 +51,14 @@ export interface DispatcherOptions {
   readonly clock: Clock
   readonly links: () => readonly ShardLink[]
   readonly link: (shard: RaftGroupId) => ShardLink
+  /** Lets the gateway check its accounts (gateway-auditor.ts). */
+  readonly audit: () => void
+}
+
+/** A lease call in flight, with the orders of each taker. */
+interface SentCall {
+  readonly link: ShardLink
+  readonly parts: readonly { readonly taker: Taker; readonly orders: readonly WorkOrder[] }[]
 }
 
 /** One shard's part of a round. */
@@ -61,7 +69,8 @@ export class Dispatcher {
   readonly #cohorts = new Map<string, WorkerCohort>()
   /** The taker that has gone longest without a task comes first. */
   readonly #takers = new Map<Taker, WorkerCohort>()
-  readonly #calls = new Set<Promise<void>>()
+  /** Each promise resolves when its call has been settled. */
+  readonly #calls = new Map<Promise<void>, SentCall>()
   #isPlanned = false
   #isStopped = false
   #retry: Timer | undefined
@@ -124,11 +133,25 @@ export class Dispatcher {
 
   add(taker: Taker, cohort: WorkerCohort): void {
     this.#takers.set(taker, cohort)
+    if (!this.#isStopped) this.#options.audit()
     if (this.hasWork(cohort)) this.dispatch()
   }
 
   remove(taker: Taker): void {
     this.#takers.delete(taker)
+  }
+
+  listCalls(): SentCall[] {
+    return [...this.#calls.values()]
+  }
+
+  /** Makes these the takers, and returns whether that has changed anything. */
+  repairTakers(takers: ReadonlyMap<Taker, WorkerCohort>): boolean {
+    const strays = [...this.#takers.keys()].filter((taker) => !takers.has(taker))
+    const missing = [...takers].filter(([taker, cohort]) => this.#takers.get(taker) !== cohort)
+    for (const taker of strays) this.#takers.delete(taker)
+    for (const [taker, cohort] of missing) this.#takers.set(taker, cohort)
+    return strays.length + missing.length > 0
   }
 
   /** Plans a round. Call it when a worker has gained room, or a shard has announced tasks. */
@@ -137,7 +160,9 @@ export class Dispatcher {
     this.#isPlanned = true
     this.#options.clock.soon(() => {
       this.#isPlanned = false
-      if (!this.#isStopped) this.#runRound()
+      if (this.#isStopped) return
+      this.#options.audit()
+      this.#runRound()
     })
   }
 
@@ -149,7 +174,8 @@ export class Dispatcher {
 
   /** Waits for the grants on their way to streams and polls, for one lease timeout at most. */
   async waitForGrants(): Promise<void> {
-    await waitAtMost(this.#options.clock, linkLimits.leaseTimeoutMs, Promise.all(this.#calls))
+    const settled = Promise.all(this.#calls.keys())
+    await waitAtMost(this.#options.clock, linkLimits.leaseTimeoutMs, settled)
   }
 
   #runRound(): void {
@@ -213,7 +239,7 @@ export class Dispatcher {
       return { taker, orders, own }
     })
     const { promise, resolve } = Promise.withResolvers<void>()
-    this.#calls.add(promise)
+    this.#calls.set(promise, { link, parts })
     link.grantsDelivered = promise
     const settle = (
       answer: Omit<Leases, 'link' | 'tookMs'>,

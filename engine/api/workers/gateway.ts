@@ -1,7 +1,7 @@
 // The worker gateway keeps the connections of this node's workers, and passes on their results.
 // dispatcher.ts leases their tasks from the shard leaders, worker-sessions.ts renews the leases,
 // and lease-revoker.ts revokes them. The shards own the leases, so the gateway's state can safely
-// be lost.
+// be lost. README.md defines the words of this folder.
 //   WORKER-3. A worker stops trusting its leases before its sessions expire. The worker counts its
 //       TTL from sending a keepalive. The sessions are renewed later than that, and for longer than
 //       the TTL (see session-life.ts and LEADER-3).
@@ -25,10 +25,12 @@ import type { AdoptedQueues } from './adopted-queues.ts'
 import type { InputOptions } from './assignment.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import { Dispatcher } from './dispatcher.ts'
+import { GatewayAuditor, type GatewayAuditOptions } from './gateway-auditor.ts'
 import { PollingWorkers } from './polling-workers.ts'
 import { ShardLink, toInterestKey, type Touched } from './shard-link.ts'
 import { StreamTaker } from './stream-taker.ts'
 import type { WaitingPoll } from './waiting-poll.ts'
+import type { WorkerCohort } from './worker-cohort.ts'
 import { WorkerSessions } from './worker-sessions.ts'
 import { formatVersion } from './worker-versions.ts'
 import { LeaseRevoker } from './lease-revoker.ts'
@@ -57,6 +59,8 @@ export interface GatewayOptions extends InputOptions {
   readonly isCutOff?: () => boolean
   /** Results on streams and the heartbeats of receivers pass through this, like other writes. */
   readonly writeGate?: WriteGate
+  /** If this is absent, a mismatch in the gateway's accounts is thrown. */
+  readonly audit?: GatewayAuditOptions
 }
 
 export class WorkerGateway {
@@ -65,7 +69,8 @@ export class WorkerGateway {
   readonly pollers: PollingWorkers
   readonly dispatcher: Dispatcher
   readonly sessions: WorkerSessions
-  readonly polls: Set<WaitingPoll> = new Set()
+  readonly polls: Map<WaitingPoll, WorkerCohort> = new Map()
+  readonly auditor: GatewayAuditor
   private readonly revoker: LeaseRevoker
   private readonly takers = new Map<ConnectedWorker, StreamTaker>()
   private readonly links = new Map<RaftGroupId, ShardLink>()
@@ -82,7 +87,21 @@ export class WorkerGateway {
       clock: options.clock,
       links: () => this.allLinks(),
       link: (shard) => this.link(shard),
+      audit: () => this.auditor.auditIfDue(),
     })
+    this.auditor = new GatewayAuditor(
+      {
+        clock: options.clock,
+        dispatcher: this.dispatcher,
+        workers: this.workers,
+        streamTakers: this.takers,
+        polls: this.polls,
+        links: this.links,
+        addTaker: (worker) => this.addTaker(worker),
+        removeTaker: (worker) => this.removeTaker(worker),
+      },
+      options.audit,
+    )
     this.revoker = new LeaseRevoker({
       clock: options.clock,
       workers: this.workers,
@@ -191,7 +210,7 @@ export class WorkerGateway {
     this.isStopping = true
     this.stopGraceMs = graceMs
     this.dispatcher.stop()
-    for (const poll of this.polls) poll.end()
+    for (const poll of this.polls.keys()) poll.end()
     for (const worker of this.workers.values()) this.sendAwayIfSettled(worker)
   }
 
@@ -223,7 +242,7 @@ export class WorkerGateway {
   close(): void {
     this.timer?.cancel()
     this.dispatcher.stop()
-    for (const poll of this.polls) poll.end()
+    for (const poll of this.polls.keys()) poll.end()
     for (const link of this.links.values()) link.stop()
     for (const worker of this.workers.values()) worker.stream.end()
     this.workers.clear()

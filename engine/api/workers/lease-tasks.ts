@@ -179,7 +179,7 @@ async function waitForLeases(
       return !hasHungUp()
     },
   })
-  gateway.polls.add(waiting)
+  gateway.polls.set(waiting, cohort)
   dispatcher.add(waiting, cohort)
   if (clock.monotonicMs() >= untilMs) waiting.endIfIdle()
   try {

@@ -133,7 +133,11 @@ export class ShardLink {
 
   /** Starts a poll, unless the running one covers these interests. */
   start(names: readonly string[]): void {
-    if (!names.every((name) => this.polled.has(name))) this.restart(0)
+    if (!this.pollsFor(names)) this.restart(0)
+  }
+
+  pollsFor(names: readonly string[]): boolean {
+    return names.every((name) => this.polled.has(name))
   }
 
   stop(): void {
@@ -245,6 +249,11 @@ export class ShardLink {
     } finally {
       this.leasesSinceMs = undefined
     }
+  }
+
+  /** Only the audit calls this, if the link counts a call that the dispatcher does not know. */
+  forgetLeaseCall(): void {
+    this.leasesSinceMs = undefined
   }
 
   /**

@@ -37,37 +37,37 @@ export interface StreamTakerOptions extends InputOptions {
 
 export class StreamTaker implements Taker {
   readonly cohort: WorkerCohort
-  readonly #worker: ConnectedWorker
+  readonly worker: ConnectedWorker
   readonly #options: StreamTakerOptions
 
   constructor(worker: ConnectedWorker, cohort: WorkerCohort, options: StreamTakerOptions) {
     this.cohort = cohort
-    this.#worker = worker
+    this.worker = worker
     this.#options = options
   }
 
   hasRoom(): boolean {
-    const { room, lastMessageAtMs, info } = this.#worker
+    const { room, lastMessageAtMs, info } = this.worker
     return (
       room > 0 && this.#options.clock.monotonicMs() - lastMessageAtMs <= info.ttlMs * silentShare
     )
   }
 
   reserve(): undefined {
-    this.#worker.reservedCredits += 1
+    this.worker.reservedCredits += 1
   }
 
   buildOrders(picks: readonly WorkPick[]): WorkOrder[] {
-    const { sessionId, workerId, ttlMs, reportsTimeouts } = this.#worker.info
+    const { sessionId, workerId, ttlMs, reportsTimeouts } = this.worker.info
     const { interests, version } = this.cohort
     const session = { sessionId, nodeId: this.#options.nodeId, ttlMs: sessionLifeMs(ttlMs) }
     const worker = { worker: workerId, version, mayOverrun: reportsTimeouts || undefined }
-    const isShared = this.#worker.reservedCredits > 1 || this.#worker.runsAtLeast(1) || undefined
+    const isShared = this.worker.reservedCredits > 1 || this.worker.runsAtLeast(1) || undefined
     return [{ ...session, ...worker, interests, isShared, picks, count: picks.length }]
   }
 
   settle(orders: readonly WorkOrder[], leases: Leases): void {
-    const worker = this.#worker
+    const worker = this.worker
     for (const { count } of orders) worker.reservedCredits -= count
     for (const task of leases.tasks) this.#assign(task, leases)
     // The shard may have granted the leases despite the error. Mark it, so that session renewals
@@ -80,7 +80,7 @@ export class StreamTaker implements Taker {
   }
 
   #assign(task: TaskRecord, { link, clockMs, tookMs, waived }: Leases): void {
-    const worker = this.#worker
+    const worker = this.worker
     const { clock } = this.#options
     const { lease, key } = task
     if (lease === undefined || withholdSteps(task, worker.info, link)) return

@@ -110,18 +110,29 @@ export class WaitingPoll implements Taker {
 
   settle(orders: readonly WorkOrder[], leases: Leases): void {
     const { tasks, error } = leases
-    const { clock, untilMs } = this.#options
+    const { clock } = this.#options
     this.#reservedCount -= orders.length
     this.#sessions.push(...orders.map(({ sessionId }) => sessionId))
     if (tasks.length > 0) this.#leased.push(leases)
     // If the sessions may now exist at that shard, only a retry of the call can find out.
     const isHarmless = error instanceof SchedulerError && error.tryAgain !== 'sameRequestId'
     if (!isHarmless) this.#failure ??= error
-    if (this.#reservedCount > 0) {
-      if (tasks.length > 0)
-        this.#holdTimers.push(clock.after(heldMsMin, () => extendTimeouts(leases)))
-      return
-    }
+    if (this.#reservedCount <= 0) this.#finishRound()
+    else if (tasks.length > 0)
+      this.#holdTimers.push(clock.after(heldMsMin, () => extendTimeouts(leases)))
+  }
+
+  /** Sets the number of reserved slots to that of its picks, and returns whether it was another. */
+  repairReservedCount(pickCount: number): boolean {
+    if (this.#reservedCount === pickCount) return false
+    this.#reservedCount = pickCount
+    if (pickCount === 0) this.#finishRound()
+    return true
+  }
+
+  /** All orders have been answered. The poll now ends, or waits for another round. */
+  #finishRound(): void {
+    const { clock, untilMs } = this.#options
     for (const timer of this.#holdTimers) timer.cancel()
     this.#hasOrdered = false
     this.#bytesLeft = answerBytesMax

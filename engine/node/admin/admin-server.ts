@@ -17,7 +17,7 @@ import { hostAndPort } from '#engine/kernel/addresses'
 import { Dashboard } from './dashboard.ts'
 import type { HealthMonitor } from '../monitoring/health-monitor.ts'
 import type { NodeLog } from '../process/log.ts'
-import { createMetricsCollector } from '../monitoring/metrics.ts'
+import { createMetricsCollector, type MetricsSources } from '../monitoring/metrics.ts'
 import type { SchedNode } from '../node.ts'
 
 /** Timeout of the reverse DNS lookup of this node; a browser waits for it. */
@@ -34,14 +34,16 @@ export interface AdminOptions {
    */
   readonly refusals: Refusals | undefined
   readonly security: PortSecurity | undefined
+  readonly gatewayAuditor: MetricsSources['gatewayAuditor']
 }
 
 export function createAdminRoutes(
   node: SchedNode,
-  { log, health, api, signIn, security, refusals }: AdminOptions,
+  { log, health, api, signIn, security, refusals, gatewayAuditor }: AdminOptions,
 ): RequestListener {
   const dashboard = new Dashboard()
-  const collectMetrics = createMetricsCollector(node, { log, health, refusals, security })
+  const sources = { log, health, refusals, security, gatewayAuditor }
+  const collectMetrics = createMetricsCollector(node, sources)
   const pages = refusals === undefined ? createHostCheck(node, security) : undefined
   const route = async (request: IncomingMessage): Promise<Reply> => {
     const { url = '/', method, headers, socket } = request

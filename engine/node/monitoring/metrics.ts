@@ -30,12 +30,13 @@ export interface MetricsSources {
   readonly refusals: Pick<Refusals, 'counts'> | undefined
   /** The TLS configuration, or undefined if TLS is off. */
   readonly security: PortSecurity | undefined
+  readonly gatewayAuditor: { readonly repairCount: number }
 }
 
 /** Returns the function that answers a scrape. */
 export function createMetricsCollector(
   node: SchedNode,
-  { log, health, refusals, security }: MetricsSources,
+  { log, health, refusals, security, gatewayAuditor }: MetricsSources,
 ): () => Promise<string> {
   const disk = new DiskMetrics(node)
   const addProblemMetrics = createProblemMetrics(node)
@@ -47,6 +48,11 @@ export function createMetricsCollector(
     // Nothing is awaited until all values are read, so that a deprecated metric and its replacement
     // have the same value.
     addDispatch(page, node)
+    page.counter(
+      'schedd_gateway_repairs_total',
+      'Times that the worker gateway found a wrong account and corrected it, which is a bug',
+      gatewayAuditor.repairCount,
+    )
     addNetworkMetrics(page)
     addLoad(page, node)
     addRaftMetrics(page, node)

@@ -61,7 +61,10 @@ export interface NodeEnvironment {
    * connect directly.
    */
   readonly route?: Route
-  /** Whether leaders check every waiting task after a pass, instead of only their counters. */
+  /**
+   * Whether leaders check every waiting task after a pass, instead of only their counters. The
+   * worker gateway then checks its accounts before every round.
+   */
   readonly auditsFully?: boolean
   /** Records tracing spans. If it is absent, tracing is off. */
   readonly tracer?: TaskTracer | undefined
