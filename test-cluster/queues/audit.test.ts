@@ -23,6 +23,9 @@ const damages: Record<string, Damage> = {
   'a task that needs a worker or a permit is in a line': ({ limits: { waiting } }, key) => {
     waiting.remove(defined(waiting.find(key), 'the task waits').id)
   },
+  'a permit makes only the listed transitions': ({ limits }) => {
+    limits.permits?.held.giveBack({ type: 'returned' } as never)
+  },
   'hosts know who waits': ({ local }, key) => {
     const list = waitListKey({ type: 'host', queue: 'default/mail', breaker: 'default/other' })
     local.replica.due.takeTask(key, Infinity)

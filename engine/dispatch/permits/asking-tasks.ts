@@ -39,7 +39,8 @@ interface AskingTask {
   readonly scopes: readonly LimitScope[] | undefined
   /** The time at which the task was found to be due. */
   readonly asOfMs: number
-  isAnswered: boolean
+  /** A refused task leaves at once. A task that needs no permit is `permitted` from the start. */
+  state: 'asking' | 'permitted'
   /** True once the task has a token that takes its key over a second to earn. */
   hasScarceToken: boolean
 }
@@ -58,7 +59,7 @@ export class AskingTasks {
   }
 
   get isAwaitingAnswer(): boolean {
-    return this.#tasks.filter(({ isAnswered }) => !isAnswered).length > 0
+    return this.#tasks.filter(({ state }) => state === 'asking').length > 0
   }
 
   /**
@@ -68,8 +69,8 @@ export class AskingTasks {
    */
   get hasUrgentPermit(): boolean {
     const { lanes } = this.#options.due()
-    const isUrgent = ({ task, isAnswered, hasScarceToken }: AskingTask): boolean =>
-      hasScarceToken || (isAnswered && isAwaited(task, lanes))
+    const isUrgent = ({ task, state, hasScarceToken }: AskingTask): boolean =>
+      hasScarceToken || (state === 'permitted' && isAwaited(task, lanes))
     return this.size > 0 && this.#tasks.filter(isUrgent).length > 0
   }
 
@@ -93,17 +94,17 @@ export class AskingTasks {
         continue
       }
       const { version } = task
-      const held = {
+      const held: AskingTask = {
         task,
         version,
         limitsVersion,
         scopes,
         asOfMs,
-        isAnswered: scopes === undefined,
+        state: scopes === undefined ? 'permitted' : 'asking',
         hasScarceToken: false,
       }
       this.#tasks.set(task.key, held)
-      if (!held.isAnswered) asking.push(held)
+      if (held.state === 'asking') asking.push(held)
     }
     if (asking.length > 0)
       limits.permits?.askInPlace(asking, (answered) => this.#takeAnswer(answered, asOfMs))
@@ -117,7 +118,7 @@ export class AskingTasks {
   sweep(): void {
     if (this.size === 0) return
     const isOver = (held: AskingTask): boolean =>
-      !this.#isUnchanged(held) || (held.isAnswered && this.#lacksPermit(held))
+      !this.#isUnchanged(held) || (held.state === 'permitted' && this.#lacksPermit(held))
     this.#putBack(this.#tasks.filter(isOver))
   }
 
@@ -129,7 +130,7 @@ export class AskingTasks {
     if (this.size === 0) return []
     const permitted: TaskRecord[] = []
     const others: AskingTask[] = []
-    for (const held of this.#tasks.filter(({ isAnswered }) => isAnswered)) {
+    for (const held of this.#tasks.filter(({ state }) => state === 'permitted')) {
       // The time that a majority of clocks has reached goes back if one of them is corrected.
       const mayStart = asOfMs >= held.asOfMs && !this.#options.isPaused(held.task)
       if (mayStart && permitted.length < limit) permitted.push(held.task)
@@ -161,7 +162,7 @@ export class AskingTasks {
         onLeave(task.key)
         refused.push(task)
       } else {
-        held.isAnswered = true
+        held.state = 'permitted'
         const limit = limits.view.limitOf(held.scopes?.[0] ?? '')
         held.hasScarceToken = limit !== undefined && limit.ratePerSecond < 1
         permitted.push(task)

@@ -4,27 +4,36 @@ import type { TaskLine, WaitingTask } from '../lines/waiting-tasks.ts'
 import type { CoordinatorLink, Demand } from './coordinator-link.ts'
 import type { LimitScope, LimitView } from '../limits/limit-view.ts'
 import type { Blocker, LineReport } from '../limits/permit-calls.ts'
+import type { OfferedPermit } from './permit.ts'
 import type { WaitCount } from './wait-counts.ts'
 
-export interface Permit {
-  readonly link: CoordinatorLink<LineDemand>
-  /** The line that has got the permit. It is undefined if a task has asked in place. */
-  readonly demand: LineDemand | undefined
-  readonly scopes: readonly LimitScope[]
-  /** The monotonic time at which the permit is given back. */
-  untilMs: number
-  /** The task that has the permit. It is undefined while the permit is offered to workers. */
-  key: string | undefined
+export type Link = CoordinatorLink<LineDemand>
+
+/**
+ * A line of `webhooks`, which may also be messages, always queues at the coordinator. A line of
+ * jobs moves between the two other states, as job-lines.ts describes.
+ */
+type DemandState = 'webhooks' | 'jobsOnRequest' | 'jobsQueued'
+
+/** What a line does with the news from its coordinator. */
+export interface LineProtocol {
+  /** Takes `count` permits, which is no more than the line wants. */
+  takePermits(demand: LineDemand, scopes: readonly LimitScope[], count: number): void
+  /** Called when the coordinator has sent the line away, or when it has lost its last limit. */
+  dismiss(demand: LineDemand): void
+}
+
+export function isForWorkers({ handler }: TaskLine): boolean {
+  return handler !== undefined
 }
 
 export class LineDemand implements Demand {
   readonly id: number
   readonly line: TaskLine
-  readonly link: CoordinatorLink<LineDemand>
+  readonly link: Link
   /** The permits that wait for a worker. */
-  readonly offered: Permit[] = []
-  /** True if all tasks of the line want permits, and not only those that are asking. */
-  isQueued: boolean
+  readonly offered: OfferedPermit[] = []
+  state: DemandState
   blocker: Blocker | undefined
   /** The monotonic time before which the blocker has no token. */
   blockedUntilMs = 0
@@ -40,17 +49,22 @@ export class LineDemand implements Demand {
   #knownCount = 0
   #knownDueMs = 0
 
-  constructor(id: number, line: TaskLine, link: LineDemand['link'], view: LimitView) {
+  constructor(id: number, line: TaskLine, link: Link, view: LimitView) {
     this.id = id
     this.line = line
     this.link = link
-    this.isQueued = line.handler === undefined
+    this.state = isForWorkers(line) ? 'jobsOnRequest' : 'webhooks'
     this.#view = view
   }
 
   get target(): string {
     const { queue, handler } = this.line
-    return handler === undefined ? queue : `${queue}/${handler}`
+    return this.state === 'webhooks' ? queue : `${queue}/${handler}`
+  }
+
+  /** Whether all tasks of the line want permits, and not only those that are asking. */
+  get isQueueing(): boolean {
+    return this.state !== 'jobsOnRequest'
   }
 
   get firstAsking(): WaitingTask | undefined {
@@ -58,7 +72,7 @@ export class LineDemand implements Demand {
   }
 
   get queuedCount(): number {
-    return this.isQueued ? Math.max(0, this.line.tasks.size - this.offered.length) : 0
+    return this.isQueueing ? Math.max(0, this.line.tasks.size - this.offered.length) : 0
   }
 
   /** The number of permits that the line wants. */
@@ -72,7 +86,7 @@ export class LineDemand implements Demand {
   }
 
   get isOver(): boolean {
-    return this.#asking === undefined && (!this.isQueued || this.line.isEmpty)
+    return this.#asking === undefined && (!this.isQueueing || this.line.isEmpty)
   }
 
   get #dueMs(): number {

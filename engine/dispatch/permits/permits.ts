@@ -1,21 +1,26 @@
 // Gets the permits that a shard's limited tasks need, and gives back those that it cannot spend.
+// A task comes to its permit by one of three protocols, each of which can be read by itself:
 //
-// A line of webhooks or messages always queues at the coordinator, and each permit makes one of its
-// tasks ready again. A line for workers asks only once a worker wants one of its tasks, so tasks
-// without a free worker take nothing from a limit. If the line is refused, it queues too, and then
-// offers workers only as many tasks as it has permits. A task that asks in place (asking-tasks.ts)
-// is reported as a line of one task, which is withdrawn if the answer brings no permit.
+//   webhook-lines.ts      A line of webhooks or messages queues at the coordinator.
+//   job-lines.ts          A line of jobs asks when a worker wants one, and queues if it is refused.
+//   in-place-requests.ts  A webhook or message that only its key limits asks without a line.
+//
+// This file has what they share. It decides when the links to the coordinators send their reports
+// (coordinator-link.ts), and passes each answer and each expired permit to its protocol.
+// permit.ts lists the states of a permit.
 
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
-import { type Clock, type Timer, waitAtMost } from '#base/clock'
+import type { Clock, Timer } from '#base/clock'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
-import { waitListKey } from '#engine/dispatch/lanes/wait-list'
-import { buildDueExtra, namespaceOf, qualifyQueue, type TaskRecord } from '#machine'
+import { namespaceOf, type TaskRecord } from '#machine'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import { CoordinatorLink, type Silence } from './coordinator-link.ts'
 import { HeldPermits } from './held-permits.ts'
-import { LineDemand } from './line-demand.ts'
+import { InPlaceRequests, type PermitRequest } from './in-place-requests.ts'
+import { JobLines } from './job-lines.ts'
+import { isForWorkers, LineDemand, type LineProtocol, type Link } from './line-demand.ts'
+import type { UnspentPermit } from './permit.ts'
 import {
   classifyScope,
   concernsLine,
@@ -27,14 +32,13 @@ import {
 } from '../limits/limit-view.ts'
 import {
   type Blocker,
-  type LineReport,
   type PermitAnswer,
   type PermitGrant,
   type PermitReport,
-  permitLimits,
 } from '../limits/permit-calls.ts'
 import { ScopeUses } from './scope-uses.ts'
 import { type WaitCount, WaitCounts } from './wait-counts.ts'
+import { WebhookLines } from './webhook-lines.ts'
 
 /** How often unspent permits are checked for their age. */
 const expiryCheckMs = 25
@@ -71,42 +75,53 @@ export interface LimitWait extends Blocker {
   readonly isUnchecked: boolean
 }
 
-interface PermitRequest {
-  readonly task: TaskRecord
-  readonly scopes: readonly LimitScope[] | undefined
-}
-
-interface OpenRequest {
-  readonly key: string
-  /** True once the task has stopped waiting for the answer. */
-  isLate: boolean
-  /** The line that it has joined then, if any. */
-  line: TaskLine | undefined
-}
-
-type Link = CoordinatorLink<LineDemand>
-
 /** An instance serves one leadership of the shard. */
 export class Permits {
   readonly held: HeldPermits
   readonly #options: PermitsOptions
+  readonly #webhookLines: WebhookLines
+  readonly #jobLines: JobLines
+  readonly #inPlace: InPlaceRequests
   readonly #links = new Map<RaftGroupId, Link>()
   readonly #demands = new Map<TaskLine, LineDemand>()
   readonly #waits = new WaitCounts()
   /** The scopes in which a lease has begun or ended since the last reports. */
   readonly #leaseChanges = new Set<LimitScope>()
-  /** The tasks that have asked in place and have no answer yet, by the ids of their requests. */
-  readonly #requests = new Map<number, OpenRequest>()
-  #lineCount = 0
+  #lastId = 0
   #limits: LimitSummary | undefined
   #isReportPlanned = false
   #isStopped = false
   #expiry: Timer | undefined
 
   constructor(options: PermitsOptions) {
+    const { clock, view, due, waiting, agingMsOf, homeOf, requestPass } = options
+    const planReports = (): void => this.planReports()
+    const held = new HeldPermits(clock, planReports)
     this.#options = options
-    this.held = new HeldPermits(options.clock, () => this.planReports())
-    for (const line of options.waiting.listLines()) this.noteChange(line)
+    this.held = held
+    this.#webhookLines = new WebhookLines({ held, due, waiting, requestPass })
+    this.#jobLines = new JobLines({
+      held,
+      clock,
+      waiting,
+      planReports,
+      demands: this.#demands,
+      findOrCreateDemand: (line) => this.#findOrCreateDemand(line),
+      isStopped: () => this.#isStopped,
+    })
+    this.#inPlace = new InPlaceRequests({
+      held,
+      clock,
+      view,
+      waiting,
+      agingMsOf,
+      homeOf,
+      planReports,
+      linkTo: (home) => this.#linkTo(home),
+      takeId: () => this.#takeId(),
+      giveToLine: (link, line, grant) => this.#giveToLine(link, this.#demands.get(line), grant),
+    })
+    for (const line of waiting.listLines()) this.noteChange(line)
     this.planReports()
   }
 
@@ -124,7 +139,7 @@ export class Permits {
   /** Called whenever a line has changed. */
   noteChange(line: TaskLine): void {
     if (this.#isStopped) return
-    const demand = line.handler === undefined ? this.#demandOf(line) : this.#demands.get(line)
+    const demand = isForWorkers(line) ? this.#demands.get(line) : this.#findOrCreateDemand(line)
     if (demand === undefined) return
     this.#waits.update(demand)
     if (demand.hasChanged) demand.link.changed.add(demand)
@@ -158,29 +173,14 @@ export class Permits {
 
   // ---- starting tasks
 
-  /**
-   * Gives a task that is being reserved for a worker one of its line's permits, if there is one.
-   */
-  claim({ key, line }: WaitingTask): void {
-    const demand = this.#demands.get(line)
-    const permit = demand?.offered.shift()
-    if (demand === undefined || permit === undefined) return
-    this.held.assign(permit, key)
-    this.#update(demand)
+  /** Gives a job that is being reserved for a worker one of its line's permits, if there is one. */
+  claim(job: WaitingTask): void {
+    this.#jobLines.claim(job)
   }
 
-  /** Asks for the permits that these reserved tasks lack. The lines of refused tasks then queue. */
-  async ask(tasks: readonly WaitingTask[]): Promise<void> {
-    const asked = [...Map.groupBy(tasks, ({ line }) => this.#demandOf(line))]
-    for (const [demand, some] of asked) for (const task of some) demand.startAsking(task)
-    const answers = Promise.all(asked.map(([demand]) => demand.link.ask(demand)))
-    this.planReports()
-    await waitAtMost(this.#options.clock, permitLimits.askMs, answers)
-    if (this.#isStopped) return
-    for (const [demand, some] of asked) {
-      const refused = some.filter((task) => demand.stopAsking(task))
-      if (refused.length > 0) this.#enterQueue(demand)
-    }
+  /** Asks for the permits that these reserved jobs lack, and resolves once they have an answer. */
+  ask(jobs: readonly WaitingTask[]): Promise<void> {
+    return this.#jobLines.ask(jobs)
   }
 
   /** Returns whether the coordinator of the task's limits has been answering. */
@@ -188,55 +188,12 @@ export class Permits {
     return !this.#linkTo(this.#options.homeOf(namespaceOf(key))).isAway
   }
 
-  /**
-   * Asks for the permits of tasks that are in no line. `onAnswer` is called with those of each
-   * coordinator, once that has answered or has taken too long.
-   */
+  /** Asks for the permits of tasks that are in no line. */
   askInPlace<T extends PermitRequest>(
     asking: readonly T[],
     onAnswer: (answered: readonly T[]) => void,
   ): void {
-    const { clock, homeOf, waiting } = this.#options
-    for (const [home, some] of Map.groupBy(asking, ({ task }) => homeOf(namespaceOf(task.key)))) {
-      const link = this.#linkTo(home)
-      const requests = some.map((one) => this.#addRequest(one))
-      this.planReports()
-      const answered = link.request(requests).then(() => {
-        const refused = requests.filter(({ id }) => this.#requests.delete(id))
-        if (refused.length > 0) void link.request(refused.map((one) => ({ ...one, count: 0 })))
-        this.planReports()
-      })
-      void waitAtMost(clock, permitLimits.askMs, answered).then(() => {
-        onAnswer(some)
-        for (const { id } of requests) {
-          const unanswered = this.#requests.get(id)
-          if (unanswered === undefined) continue
-          unanswered.isLate = true
-          unanswered.line = waiting.find(unanswered.key)?.line
-        }
-      })
-    }
-  }
-
-  #addRequest({ task, scopes = [] }: PermitRequest): LineReport {
-    const { view, agingMsOf } = this.#options
-    const { key, definition, nextAttemptAtMs: dueMs } = task
-    const { fairnessKey = '', weight = 1 } = buildDueExtra(task) ?? {}
-    const queue = qualifyQueue(key, definition.queue)
-    this.#lineCount += 1
-    this.#requests.set(this.#lineCount, { key, isLate: false, line: undefined })
-    return {
-      id: this.#lineCount,
-      target: queue,
-      scopes,
-      count: 1,
-      queue,
-      priority: definition.priority,
-      key: fairnessKey,
-      weight: view.weightOf(queue, fairnessKey) || weight,
-      dueMs,
-      agingMs: agingMsOf(namespaceOf(key), definition.queue),
-    }
+    this.#inPlace.ask(asking, onAnswer)
   }
 
   /**
@@ -287,10 +244,10 @@ export class Permits {
   }
 
   auditLine(line: TaskLine): void {
-    if (line.handler !== undefined && line.offeredMax === Infinity) return
+    if (isForWorkers(line) && line.offeredMax === Infinity) return
     const demand = this.#demands.get(line)
     const isReported =
-      demand?.isQueued === true && (!demand.hasChanged || demand.link.changed.has(demand))
+      demand?.isQueueing === true && (!demand.hasChanged || demand.link.changed.has(demand))
     assert(isReported, 'DISPATCH-3: the coordinator hears of a limited line', () => line.name)
   }
 
@@ -327,7 +284,7 @@ export class Permits {
     for (const demand of this.#demands.values()) {
       if (changed !== undefined && !concernsLine(changed, demand.line)) continue
       demand.link.repeat(demand)
-      if (view.scopesOfLine(demand.line).length === 0) this.#leaveQueue(demand)
+      if (view.scopesOfLine(demand.line).length === 0) this.#protocolOf(demand).dismiss(demand)
     }
   }
 
@@ -341,54 +298,23 @@ export class Permits {
       this.#waits.update(demand)
     }
     for (const demand of dismissed.flatMap((id) => link.demands.get(id) ?? [])) {
-      this.#leaveQueue(demand)
+      this.#protocolOf(demand).dismiss(demand)
     }
     this.#planExpiry()
   }
 
-  #takeGrant(link: Link, { id, scopes, count }: PermitGrant): void {
-    const request = this.#requests.get(id)
-    this.#requests.delete(id)
-    if (request?.isLate === false) {
-      const permit = this.held.add({ link, demand: undefined, scopes, untilMs: 0, key: undefined })
-      return this.held.assign(permit, request.key)
-    }
-    // A task that has given up waiting has joined its line, which now gets the permit. On a node
-    // with long passes, asking again would take seconds. The task itself may have left the line
-    // already, with the permit for which another had asked.
-    const line = request?.line
-    const demand = line === undefined ? link.demands.get(id) : this.#demands.get(line)
-    const neededCount = Math.min(count, demand?.count ?? 0)
-    link.refund(scopes, count - neededCount)
-    if (demand === undefined) return
-    if (request === undefined) demand.noteGranted(count)
-    const { offeredMs, validMs } = permitLimits
-    // An unclaimed permit blocks its limit, so it waits only briefly for a worker. But the offer
-    // and the order must travel first, and on a slow network every permit would expire meanwhile.
-    // An expiry also dismisses many lines, which must all be reported again, so each line adds a
-    // millisecond. The wait never exceeds a permit's validity.
-    const waitMs = offeredMs + 4 * link.roundTripMs + link.demands.size
-    const untilMs = this.#options.clock.monotonicMs() + Math.min(waitMs, validMs)
-    for (let i = 0; i < neededCount; i += 1) {
-      const permit = this.held.add({ link, demand, scopes, untilMs, key: undefined })
-      const asking = demand.firstAsking
-      if (asking !== undefined) demand.stopAsking(asking)
-      if (asking === undefined) demand.offered.push(permit)
-      else this.held.assign(permit, asking.key)
-    }
-    if (demand.line.handler === undefined) this.#releaseOffered(demand)
-    else this.#update(demand)
+  #takeGrant(link: Link, grant: PermitGrant): void {
+    if (this.#inPlace.takeGrant(link, grant)) return
+    const demand = link.demands.get(grant.id)
+    demand?.noteGranted(grant.count)
+    this.#giveToLine(link, demand, grant)
   }
 
-  /** Makes one webhook or message of the line ready for each of its permits. */
-  #releaseOffered({ line, offered }: LineDemand): void {
-    const { waiting, requestPass } = this.#options
-    for (const permit of offered.splice(0, line.tasks.size)) {
-      const key = waiting.releaseFirst(line)
-      if (key === undefined) this.held.giveBack(permit)
-      else this.held.assign(permit, key)
-    }
-    requestPass()
+  /** The line may have shrunk or ended since its report, so the rest of the grant is refunded. */
+  #giveToLine(link: Link, demand: LineDemand | undefined, { scopes, count }: PermitGrant): void {
+    const neededCount = Math.min(count, demand?.count ?? 0)
+    link.refund(scopes, count - neededCount)
+    if (demand !== undefined) this.#protocolOf(demand).takePermits(demand, scopes, neededCount)
   }
 
   #planExpiry(): void {
@@ -397,76 +323,38 @@ export class Permits {
     this.#expiry ??= clock.after(expiryCheckMs, () => {
       const nowMs = clock.monotonicMs()
       this.#expiry = undefined
-      for (const permit of this.held.unspent) {
-        if (nowMs < permit.untilMs) continue
-        const { demand, key } = permit
-        if (demand !== undefined && key === undefined) {
-          if (demand.line.handler !== undefined) demand.link.unclaimed.add(demand.target)
-          this.#leaveQueue(demand)
-          continue
-        }
-        this.held.giveBack(permit)
-        if (demand !== undefined && key !== undefined) this.#returnToLine(key, demand.line)
-      }
+      for (const permit of this.held.unspent) if (nowMs >= permit.untilMs) this.#expire(permit)
       this.#planExpiry()
     })
   }
 
-  /**
-   * Returns a task whose permit has expired from the ready lanes to the head of its line. On a node
-   * without free slots, no pass would find that it lacks a permit. The line's next permit would
-   * then go to a later task, which would start first. A task that waits for its host stays there,
-   * and joins its line when the host releases it.
-   */
-  #returnToLine(key: string, { handler, queue }: TaskLine): void {
-    const { due, waiting } = this.#options
-    if (handler !== undefined || due.lanes.waitListOf(key) !== undefined) return
-    const task = due.takeTask(key, due.machine.clockMs)
-    if (task === undefined) return
-    const isForWorker = task.definition.extra?.handler !== undefined
-    if (isForWorker) due.putBackReady(key)
-    else waiting.park(task, waitListKey({ type: 'limit', scope: queue }))
-  }
-
-  /**
-   * Queues a refused line, and its neighbours too unless only its own key's limit has refused it.
-   * If a full queue has jobs of a thousand keys, workers would otherwise order one job of each key
-   * in vain, instead of those of other queues. That ends when a permit finds no free worker.
-   */
-  #enterQueue({ line, blocker, isQueued }: LineDemand): void {
-    const isShared =
-      !isQueued && blocker !== undefined && !blocker.scope.startsWith(`${line.queue}/`)
-    for (const one of [line, ...(isShared ? this.#options.waiting.listNeighbours(line) : [])]) {
-      const demand = this.#demandOf(one)
-      demand.isQueued = true
-      demand.blocker ??= blocker
-      this.#update(demand)
+  #expire(permit: UnspentPermit): void {
+    switch (permit.type) {
+      case 'offered':
+        return this.#jobLines.expire(permit)
+      case 'released':
+        return this.#webhookLines.expire(permit)
+      // Whoever holds such a task finds that it lacks its permit, and puts it back.
+      case 'reserved':
+      case 'inPlace':
+        return this.held.giveBack(permit)
     }
   }
 
-  /**
-   * Gives back the permits that wait in a line. A line for workers then offers all of its tasks
-   * again, and asks when a worker wants one.
-   */
-  #leaveQueue(demand: LineDemand): void {
-    const { line, offered } = demand
-    for (const permit of offered.splice(0)) this.held.giveBack(permit)
-    if (line.handler === undefined) return this.#options.waiting.update(line)
-    demand.isQueued = false
-    this.#update(demand)
+  #protocolOf({ state }: LineDemand): LineProtocol {
+    return state === 'webhooks' ? this.#webhookLines : this.#jobLines
   }
 
-  #update({ line, isQueued, offered }: LineDemand): void {
-    line.offeredMax = isQueued ? offered.length : Infinity
-    this.#options.waiting.update(line)
+  #takeId(): number {
+    this.#lastId += 1
+    return this.#lastId
   }
 
-  #demandOf(line: TaskLine): LineDemand {
+  #findOrCreateDemand(line: TaskLine): LineDemand {
     const known = this.#demands.get(line)
     if (known !== undefined) return known
     const link = this.#linkTo(this.#options.homeOf(line.namespace))
-    this.#lineCount += 1
-    const demand = new LineDemand(this.#lineCount, line, link, this.#options.view)
+    const demand = new LineDemand(this.#takeId(), line, link, this.#options.view)
     this.#demands.set(line, demand)
     link.demands.set(demand.id, demand)
     return demand
