@@ -83,11 +83,11 @@ const rules: readonly StepRule[] = [
   { step: 'peer transport', path: /^engine\/cluster\/transport/ },
   { step: 'raft core', path: /^raft\/core\// },
   { step: 'raft host', path: /^raft\/host\// },
-  { step: 'proposer: batch and encode', path: /^engine\/scheduler\/proposer/ },
+  { step: 'proposer: batch and encode', path: /^engine\/leader\/proposer/ },
   { step: 'executor: report', path: /^engine\/dispatch\/executors\/executor-session/ },
-  { step: 'scheduler: leader plans', path: /^engine\/scheduler\/leader-scheduler/ },
+  { step: 'scheduler: leader plans', path: /^engine\/leader\/leader-scheduler/ },
   { step: 'executor: webhook', path: /^engine\/(delivery\/|dispatch\/executors\/build-attempt)/ },
-  { step: 'scheduler: leader plans', path: /^engine\/(dispatch\/|scheduler\/clock-)/ },
+  { step: 'scheduler: leader plans', path: /^engine\/(dispatch\/|leader\/clock-)/ },
   { step: 'executor: webhook', path: /^node_modules\/undici\// },
   {
     step: 'ingress: decode, validate, answer',
@@ -104,8 +104,8 @@ const rules: readonly StepRule[] = [
   },
   { step: 'ingress: gRPC', path: /^node_modules\/@grpc\/grpc-js\// },
   { step: 'ingress: gRPC', path: /^node:internal\/http2/ },
-  { step: 'reads', path: /^engine\/scheduler\/local-shard/, functions: /^read/ },
-  { step: 'reads', path: /^engine\/scheduler\/(shard-queries|read-gate)/ },
+  { step: 'reads', path: /^engine\/leader\/local-shard/, functions: /^read/ },
+  { step: 'reads', path: /^engine\/leader\/(shard-queries|read-gate)/ },
 ]
 
 export function classifyFrame(path: string, functionName: string): StepName | undefined {

@@ -4,8 +4,8 @@
 
 import { systemClock } from '#base/clock'
 import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
-import { ScheduleDriver } from '#engine/scheduler/schedules/schedule-driver'
-import { plainSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
+import { ScheduleDriver } from '#engine/leader/schedules/schedule-driver'
+import { plainSources, ScheduleCache } from '#engine/leader/schedules/schedule-times'
 import { commandFromFields } from '#engine/shard/codec/command-codec'
 import * as records from '#engine/shard/codec/record-codec'
 import { encodeSchedule } from '#engine/shard/codec/schedule-spec'

@@ -1,7 +1,7 @@
 // Maps each kind of long-running operation to its step function. The operation runner calls that
 // function repeatedly until the operation is done.
 
-import { createCalendarLookup } from '#engine/scheduler/schedules/schedule-times'
+import { createCalendarLookup } from '#engine/leader/schedules/schedule-times'
 import { createBackupStep, type BackupStepContext } from './backup/backup-steps.ts'
 import { type DrainContext, drainNodeStep } from './cluster/drain-step.ts'
 import { moveReplicasStep, removeNodeStep } from './cluster/move-steps.ts'

@@ -12,7 +12,7 @@ import type {
 import { SchedulerError } from '#engine/kernel/errors'
 import type { HistoryPart, HistoryQuery } from '#engine/shard/history/history-sums'
 import type { ShardCoverage, ShardSteps } from '#engine/shard/history/node-history'
-import type { Call } from '#engine/scheduler/shard-calls'
+import type { Call } from '#engine/leader/shard-calls'
 import type { OfferedLease } from '#engine/dispatch/executors/steal-calls'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import type { RevokedLease } from '#machine'

@@ -4,15 +4,15 @@
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import { notLeaderError, SchedulerError } from '#engine/kernel/errors'
-import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { LocalShard } from '#engine/leader/local-shard'
 import type {
   AnswerOf,
   RequestOf,
   ShardCallName,
   ShardHandlers,
   WriteRequest,
-} from '#engine/scheduler/shard-calls'
-import type { ShardQueries } from '#engine/scheduler/shard-queries'
+} from '#engine/leader/shard-calls'
+import type { ShardQueries } from '#engine/leader/shard-queries'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'
 import { allowsAt, commandLevel, type ShardFeature } from './metadata/feature-levels.ts'

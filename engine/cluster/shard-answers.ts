@@ -4,7 +4,7 @@
 // remaining records instead, and the caller reads them.
 
 import { pack, unpack } from 'msgpackr'
-import type { AnswerOf, ReadRequest, ShardCallName } from '#engine/scheduler/shard-calls'
+import type { AnswerOf, ReadRequest, ShardCallName } from '#engine/leader/shard-calls'
 import {
   decodeSchedule,
   decodeTask,

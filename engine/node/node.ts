@@ -36,7 +36,7 @@ import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
 import { readMemoryPlan } from '#engine/kernel/memory-plan'
-import { ClockQuorum, quorumBoundedClock } from '#engine/scheduler/clock-quorum'
+import { ClockQuorum, quorumBoundedClock } from '#engine/leader/clock-quorum'
 import type { StateFormat } from '#engine/shard/codec/record-codec'
 import { defaultRaftConfig, type RaftConfig } from '#raft/core'
 import { createHost, type Host } from '#raft/host'

@@ -1,6 +1,6 @@
 // A shard's replica: applies entries to the pure machine, keeps the timing wheel filled, and
 // installs snapshots. flusher.ts writes its changes to the store. Leaders and followers run it
-// alike; everything that only a leader does is in engine/scheduler and engine/dispatch.
+// alike; everything that only a leader does is in engine/leader and engine/dispatch.
 //   LANES-1. Only a leader moves due timers to the ready lanes (the queues of due tasks) as it
 //       applies entries. A follower leaves them in the wheel until its next flush, when most of
 //       their tasks have started.

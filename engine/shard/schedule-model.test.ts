@@ -8,9 +8,9 @@ import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { ModelShell } from '#engine/machine/testing/model-shell'
 import { compileSpec } from '#engine/schedule/index'
-import { planStep } from '#engine/scheduler/schedules/occurrence-plan'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
-import { ScheduleModel } from '#engine/scheduler/testing/schedule-model'
+import { planStep } from '#engine/leader/schedules/occurrence-plan'
+import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
+import { ScheduleModel } from '#engine/leader/testing/schedule-model'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import {
   type AttemptResult,

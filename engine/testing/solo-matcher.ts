@@ -3,8 +3,8 @@
 
 import type { TestContext } from 'node:test'
 import { ExecutorSession } from '#engine/dispatch/executors/executor-session'
-import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
-import { LocalShard } from '#engine/scheduler/local-shard'
+import type { LeaderScheduler } from '#engine/leader/leader-scheduler'
+import { LocalShard } from '#engine/leader/local-shard'
 import { WorkerMatcher } from '#engine/dispatch/workers/worker-matcher'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'

@@ -25,7 +25,7 @@ export const engineLayers: readonly string[] = [
   'engine/shard/',
   'engine/delivery/',
   'engine/dispatch/',
-  'engine/scheduler/',
+  'engine/leader/',
   'engine/cluster/',
   'engine/api/',
   'engine/node/',

@@ -2,7 +2,7 @@
 // to count its work and its memory. The rest of the check uses only the API.
 
 import { type BacklogBudget, computeBacklogBudget } from '#engine/shard/backlog-budget'
-import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { LocalShard } from '#engine/leader/local-shard'
 import type { VirtualMachine } from '../sim/virtual-machine.ts'
 import type { Workload } from './workload.ts'
 

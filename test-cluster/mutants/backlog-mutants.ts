@@ -54,7 +54,7 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'stale-read-of-backlog',
     rule: 'HOST-11',
-    file: 'engine/scheduler/read-gate.ts',
+    file: 'engine/leader/read-gate.ts',
     find: 'stale ? this.#handle.catchUp()',
     replace: 'stale ? Promise.resolve()',
     effect: 'a stale read is a minute old',
@@ -86,7 +86,7 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'trimmer-counts-old-state',
     rule: 'HOST-11',
-    file: 'engine/scheduler/shard-queries.ts',
+    file: 'engine/leader/shard-queries.ts',
     find: 'await this.#handle.catchUp()\n    this.#gate.assertIsLeader()',
     replace: 'this.#gate.assertIsLeader()',
     effect: 'a new leader lets the trimmer delete too many dead letters',

@@ -234,7 +234,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'read-without-index',
     rule: 'PITFALL-14',
-    file: 'engine/scheduler/local-shard.ts',
+    file: 'engine/leader/local-shard.ts',
     find: `    await this.gate.prepareRead(request, timeoutMs)
     if (request.wait`,
     replace: '    if (request.wait',

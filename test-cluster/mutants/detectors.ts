@@ -52,7 +52,7 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
       'engine/machine/**/!(replicas).test.ts',
       'engine/machine/replicas.test.ts',
       'engine/shard/*.test.ts',
-      'engine/{scheduler,api}/**/*.test.ts',
+      'engine/{leader,api}/**/*.test.ts',
     ],
   },
   { of: /^engine\/api\/tasks\//, tests: ['engine/api/tasks/**/*.test.ts'] },
@@ -66,7 +66,7 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
 const later: readonly string[] = [
   'engine/shard/*.test.ts',
   'engine/dispatch/**/*.test.ts',
-  'engine/scheduler/**/*.test.ts',
+  'engine/leader/**/*.test.ts',
   'engine/{node,shard,api,delivery,catalog,cluster}/**/*.test.ts',
   'bench/counting/*.test.ts',
 ]

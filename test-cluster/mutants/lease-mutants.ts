@@ -6,7 +6,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'stall-ends-sessions',
     rule: 'LEADER-11',
-    file: 'engine/scheduler/stall-watch.ts',
+    file: 'engine/leader/stall-watch.ts',
     find: 'this.isRefundDue = true',
     replace: '',
     effect: 'a leader that stood still expires its own session, and delivers again',
@@ -14,7 +14,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'stall-ends-leases',
     rule: 'LEADER-11',
-    file: 'engine/scheduler/clock-advancer.ts',
+    file: 'engine/leader/clock-advancer.ts',
     find: 'sparedLeases: this.#stalls.sparedLeases,',
     replace: '',
     effect: 'work that was answered during an outage is delivered again',
@@ -22,7 +22,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'stall-spares-for-ever',
     rule: 'LEADER-11',
-    file: 'engine/scheduler/clock-advancer.ts',
+    file: 'engine/leader/clock-advancer.ts',
     find: 'this.#stalls.isRefundDue = false',
     replace: 'this.#stalls.isRefundDue = true',
     effect: 'after one stall, the sessions of dead executors never expire',
@@ -30,7 +30,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'stall-times-workers-out',
     rule: 'LEADER-11',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/leader/leader-scheduler.ts',
     find: 'if (hasStalled) work.postponeTimeouts()',
     replace: '',
     effect: 'a handler that ended in time is timed out, because its report was held up',

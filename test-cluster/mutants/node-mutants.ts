@@ -263,7 +263,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'stall-sets-clock-back',
     rule: 'CLOCK-3',
-    file: 'engine/scheduler/clock-quorum.ts',
+    file: 'engine/leader/clock-quorum.ts',
     find: 'Math.max(limitMs, plausibleMs)',
     replace: 'limitMs',
     effect: 'a delay that is asked for just after a stall ends early',

@@ -166,7 +166,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'waiting-removals-spin',
     rule: 'PEAK-5',
-    file: 'engine/scheduler/clock-advancer.ts',
+    file: 'engine/leader/clock-advancer.ts',
     find: '#nextDueMs(removalsMax !== 0)',
     replace: '#nextDueMs(true)',
     effect: 'a leader fills its log with entries that do nothing',
@@ -174,7 +174,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'schedules-not-paced',
     rule: 'PEAK-4',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/leader/leader-scheduler.ts',
     find: 'plan(asOfMs, allowed)',
     replace: 'plan(asOfMs)',
     effect: 'callers wait behind the schedules of all shards',
@@ -182,7 +182,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'quota-stale-in-peak',
     rule: 'FLUSH-2',
-    file: 'engine/scheduler/shard-queries.ts',
+    file: 'engine/leader/shard-queries.ts',
     find: 'this.#replica.flusher.policy.keepRecent()',
     replace: '',
     effect: 'a namespace exceeds its quota of payloads',

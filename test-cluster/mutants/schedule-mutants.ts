@@ -22,7 +22,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'shared-hashed-times',
     rule: 'S-03',
-    file: 'engine/scheduler/schedules/schedule-times.ts',
+    file: 'engine/leader/schedules/schedule-times.ts',
     find: 'one.evaluator.isShareable || one.key === key',
     replace: 'true',
     effect: 'a schedule with H runs at the time of another',
@@ -30,7 +30,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'shared-anchored-times',
     rule: 'S-03',
-    file: 'engine/scheduler/schedules/schedule-times.ts',
+    file: 'engine/leader/schedules/schedule-times.ts',
     find: '!one.evaluator.isAnchored || one.anchorMs === anchorMs',
     replace: 'true',
     effect: 'an interval counts from the start of another schedule',
@@ -46,7 +46,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'prepared-step-early',
     rule: 'AHEAD-2',
-    file: 'engine/scheduler/schedules/prepared-steps.ts',
+    file: 'engine/leader/schedules/prepared-steps.ts',
     find: '!isDue || ',
     replace: '',
     effect: 'a schedule that is woken for another reason starts its run early',
@@ -54,7 +54,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'prepared-step-missed',
     rule: 'AHEAD-2',
-    file: 'engine/scheduler/schedules/prepared-steps.ts',
+    file: 'engine/leader/schedules/prepared-steps.ts',
     find: ' || isMissed',
     replace: '',
     effect: 'a missed occurrence runs against the catch-up policy',
@@ -62,7 +62,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'prepared-step-followed',
     rule: 'AHEAD-2',
-    file: 'engine/scheduler/schedules/prepared-steps.ts',
+    file: 'engine/leader/schedules/prepared-steps.ts',
     find: ' || isFollowed',
     replace: '',
     effect: 'occurrences that piled up are not owed their runs',
@@ -70,7 +70,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'prepared-step-old-calendar',
     rule: 'AHEAD-2',
-    file: 'engine/scheduler/schedules/prepared-steps.ts',
+    file: 'engine/leader/schedules/prepared-steps.ts',
     find: 'this.cache.isCurrent(prepared) ? prepared : undefined',
     replace: 'prepared',
     effect: 'a schedule runs on a day that was closed in the last seconds',
@@ -102,7 +102,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'pins-without-budget',
     rule: 'AHEAD-3',
-    file: 'engine/scheduler/prefetcher.ts',
+    file: 'engine/leader/prefetcher.ts',
     find: 'if (roomBytes <= 0) return false',
     replace: '',
     effect: 'a large peak fills the heap before it begins',
@@ -110,7 +110,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'pins-for-ever',
     rule: 'AHEAD-3',
-    file: 'engine/scheduler/prefetcher.ts',
+    file: 'engine/leader/prefetcher.ts',
     find: 'machine.ahead.unpinBefore(this.round - pinnedRoundsMax)',
     replace: '',
     effect: 'the tasks of a paused queue use up the budget for good',

@@ -254,7 +254,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'moved-run-lost',
     rule: 'SCHEDULE-11',
-    file: 'engine/scheduler/schedules/occurrence-plan.ts',
+    file: 'engine/leader/schedules/occurrence-plan.ts',
     find: 'if (timeMs > plannedMs)',
     replace: 'if (false)',
     effect: 'a moved run is lost when its own day is opened',
@@ -262,7 +262,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'closed-day-repeats-run',
     rule: 'SCHEDULE-11',
-    file: 'engine/scheduler/schedules/occurrence-plan.ts',
+    file: 'engine/leader/schedules/occurrence-plan.ts',
     find: 'while (timeMs < plannedMs &&',
     replace: 'while (false &&',
     effect: 'a run is repeated when its day is closed afterwards',

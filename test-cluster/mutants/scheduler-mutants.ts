@@ -1,4 +1,4 @@
-// Mutants of engine/scheduler.
+// Mutants of engine/leader.
 
 import type { Mutant } from './mutant.ts'
 
@@ -144,7 +144,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'paused-schedule-fires',
     rule: 'S-03',
-    file: 'engine/scheduler/schedules/occurrence-plan.ts',
+    file: 'engine/leader/schedules/occurrence-plan.ts',
     find: 'return pauses.some(({ fromMs, untilMs }) => timeMs >= fromMs && timeMs < untilMs)',
     replace: 'return false',
     effect: 'what fell into a pause fires when it is over',
@@ -153,7 +153,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'grace-ignored',
     rule: 'S-01',
-    file: 'engine/scheduler/schedules/occurrence-plan.ts',
+    file: 'engine/leader/schedules/occurrence-plan.ts',
     find: 'const missedUntilMs = nowMs - this.life.policy.graceMs',
     replace: 'const missedUntilMs = nowMs + 1',
     effect: 'an occurrence that is met a second late counts as missed, and is skipped',
@@ -161,7 +161,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'catchup-unbounded',
     rule: 'SCHEDULE-6',
-    file: 'engine/scheduler/schedules/occurrence-plan.ts',
+    file: 'engine/leader/schedules/occurrence-plan.ts',
     find: 'return this.findStartOfNewest(windowFromMs, missedUntilMs, count) ?? otherwiseMs',
     replace: 'return windowFromMs',
     effect: 'after an outage more is caught up with than the schedule allows: a burst',
@@ -169,7 +169,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'stale-calendar',
     rule: 'S-15',
-    file: 'engine/scheduler/schedules/schedule-times.ts',
+    file: 'engine/leader/schedules/schedule-times.ts',
     find: ' || !this.isCurrent(known)',
     replace: '',
     effect: 'a schedule fires on days that its calendar excludes since yesterday',
@@ -178,7 +178,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'slow-leap-unseen',
     rule: 'LEADER-5',
-    file: 'engine/scheduler/clock-jumps.ts',
+    file: 'engine/leader/clock-jumps.ts',
     find: 'leastMs: Math.min(jumps.leastMs, leadMs) }',
     replace: 'leastMs: leadMs }',
     effect: 'agreed time that jumps little by little ends the sessions of living executors',
@@ -186,7 +186,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'drift-spares-for-ever',
     rule: 'LEADER-5',
-    file: 'engine/scheduler/clock-jumps.ts',
+    file: 'engine/leader/clock-jumps.ts',
     find: 'if (reading.atMs - jumps.sinceMs < ttlMs) {',
     replace: 'if (ttlMs > 0) {',
     effect: 'clocks that drift apart keep the leases of a dead executor alive',
@@ -194,7 +194,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'standing-clock-forgotten',
     rule: 'LEADER-5',
-    file: 'engine/scheduler/clock-advancer.ts',
+    file: 'engine/leader/clock-advancer.ts',
     find: 'withReading(this.#jumps, reading, this.#ttlMs)',
     replace: 'this.#jumps',
     effect: 'sessions that were renewed while the clock stood end when it catches up',
@@ -202,7 +202,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'sparing-lost-with-entry',
     rule: 'LEADER-5',
-    file: 'engine/scheduler/clock-advancer.ts',
+    file: 'engine/leader/clock-advancer.ts',
     find: 'if (error === undefined) this.#jumps = jumps',
     replace: 'this.#jumps = jumps',
     effect: 'a new leader whose first entry is dropped sends again everything that runs',
@@ -210,7 +210,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'next-from-now',
     rule: 'S-01',
-    file: 'engine/scheduler/schedules/occurrence-plan.ts',
+    file: 'engine/leader/schedules/occurrence-plan.ts',
     find:
       'this.settledMs = Math.max(this.settledMs, timeMs)\n' +
       '      timeMs = this.findNextTime(timeMs)',
@@ -222,7 +222,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'stale-compiled-schedule',
     rule: 'S-15',
-    file: 'engine/scheduler/schedules/schedule-times.ts',
+    file: 'engine/leader/schedules/schedule-times.ts',
     find: 'const { times, anchorMs, jitter } = splitSchedule(spec)',
     replace: 'const { anchorMs, jitter } = splitSchedule(spec), times = key',
     effect: 'a schedule that was made anew fires by the old rule',
@@ -230,7 +230,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'clock-leap-ends-sessions',
     rule: 'LEADER-5',
-    file: 'engine/scheduler/clock-jumps.ts',
+    file: 'engine/leader/clock-jumps.ts',
     find: 'const spares = lostMs > lossMaxMs',
     replace: 'const spares = false',
     effect: 'what runs is given away when the agreed time jumps, and is sent under both leases',
@@ -251,7 +251,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'poison-schedule',
     rule: 'S-04',
-    file: 'engine/scheduler/schedules/schedule-driver.ts',
+    file: 'engine/leader/schedules/schedule-driver.ts',
     find: 'this.quarantine(schedule, cause)',
     replace: 'throw cause',
     effect: 'one schedule that can not be evaluated stops all others',
@@ -267,7 +267,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'lost-grant-not-reconciled',
     rule: 'S-17',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/leader/leader-scheduler.ts',
     find: 'if (error !== undefined) this.reconcile = true',
     replace: '',
     effect: 'a task whose grant was confirmed too late waits for a sweep',
@@ -275,7 +275,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'sweep-finds-nothing',
     rule: 'S-17',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/leader/leader-scheduler.ts',
     find: 'session.hasIdleLease(replica.machine)',
     replace: 'false',
     effect: 'a lease of ours that nothing runs under stands until its deadline',
@@ -309,7 +309,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'acts-before-caught-up',
     rule: 'PITFALL-14',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/leader/leader-scheduler.ts',
     find: 'return this.leading && this.options.replica.appliedTerm >= this.term',
     replace: 'return this.leading',
     effect: 'a new leader grants by a state of before',
@@ -317,7 +317,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'failover-spares-nobody',
     rule: 'S-11',
-    file: 'engine/scheduler/clock-jumps.ts',
+    file: 'engine/leader/clock-jumps.ts',
     find: 'return { spares: true, jumps: createTracker(to) }',
     replace: 'return { spares: false, jumps: createTracker(to) }',
     effect: 'after an outage everything that ran is sent again',
@@ -325,7 +325,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'living-sessions-closed',
     rule: 'S-07',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/leader/leader-scheduler.ts',
     find: 'if (current === undefined || id >= current) continue',
     replace: 'if (current === undefined) continue',
     effect: 'a new leader takes the leases of living executors: duplicates',
@@ -378,7 +378,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'fast-clock-decides',
     rule: 'CLOCK-1',
-    file: 'engine/scheduler/clock-quorum.ts',
+    file: 'engine/leader/clock-quorum.ts',
     find: 'return Math.floor(walls[majority - 1] as number)',
     replace: 'return Math.floor(walls[0] as number)',
     effect: 'one fast clock fires tasks early',
@@ -386,7 +386,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'no-majority-of-clocks',
     rule: 'CLOCK-2',
-    file: 'engine/scheduler/clock-quorum.ts',
+    file: 'engine/leader/clock-quorum.ts',
     find: 'if (walls.length < majority) return undefined',
     replace: 'if (walls.length === 0) return undefined',
     effect: 'a node alone decides what time it is',
@@ -394,7 +394,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'old-clock-samples',
     rule: 'CLOCK-2',
-    file: 'engine/scheduler/clock-quorum.ts',
+    file: 'engine/leader/clock-quorum.ts',
     find: `      if (nowMs - sample.atMonotonicMs > sampleAgeMaxMs) continue
       const isBetter`,
     replace: '      const isBetter',
@@ -427,7 +427,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'late-occurrence-lost',
     rule: 'SCHEDULE-6',
-    file: 'engine/scheduler/schedules/occurrence-plan.ts',
+    file: 'engine/leader/schedules/occurrence-plan.ts',
     find: '    const isDue = timeMs !== 0 && timeMs <= nowMs\n',
     replace:
       '    if (timeMs !== 0 && timeMs < nowMs - 1_500) timeMs = this.findNextTime(nowMs - ' +

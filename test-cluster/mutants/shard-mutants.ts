@@ -14,7 +14,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'entries-do-not-grow',
     rule: 'cost',
-    file: 'engine/scheduler/proposer.ts',
+    file: 'engine/leader/proposer.ts',
     find: 'if (this.clientsInFlight > 0 && !full && !isLeaderCommand) return',
     replace: 'if (this.clientsInFlight > entriesInFlightMax && !full && !isLeaderCommand) return',
     effect: 'what comes while an entry is on its way does not share the next one',
@@ -32,7 +32,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'news-to-old-nodes',
     rule: 'TOPOLOGY-17',
-    file: 'engine/scheduler/proposer.ts',
+    file: 'engine/leader/proposer.ts',
     find: 'downgrade(proposed, this.level())',
     replace: 'downgrade(proposed, Infinity)',
     effect:
@@ -82,7 +82,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'answers-mixed-up',
     rule: 'HOST-3',
-    file: 'engine/scheduler/proposer.ts',
+    file: 'engine/leader/proposer.ts',
     find: 'batch.length === 1 ? outcomes : outcomes.slice(from, until)',
     replace: 'batch.length === 1 ? outcomes : outcomes.slice(0, until - from)',
     effect: 'a client gets the answer of another one',
@@ -90,7 +90,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'late-call-proposed',
     rule: 'request ids',
-    file: 'engine/scheduler/proposer.ts',
+    file: 'engine/leader/proposer.ts',
     find: 'if (waiting.deadlineMs > this.clock.monotonicMs()) return true',
     replace: 'if (waiting.deadlineMs > 0) return true',
     effect: 'a call whose caller gave up happens all the same',
@@ -98,7 +98,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'queue-unbounded',
     rule: 'PITFALL-28',
-    file: 'engine/scheduler/proposer.ts',
+    file: 'engine/leader/proposer.ts',
     find:
       'if (!isLeaderCommand && (tooMany ' +
       '|| this.queuedBytes + options.bytes > bytesQueuedMax)) {',

@@ -4,7 +4,7 @@
 // tasks.
 
 import { loadLimits } from '#engine/kernel/load/load-limits'
-import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { LocalShard } from '#engine/leader/local-shard'
 import { applySliceBytes } from '../../raft/host/raft-group.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 import type { RecordingClient } from './workload/recording-client.ts'

@@ -30,7 +30,7 @@ import {
   type WireCallAnswer,
   type WireFrame,
 } from '#engine/cluster/transport/wire'
-import type { WriteRequest } from '#engine/scheduler/shard-calls'
+import type { WriteRequest } from '#engine/leader/shard-calls'
 import { isReport } from '#engine/shard/codec/command-codec'
 import type { PeerMessage } from '#raft/core'
 import type {

@@ -6,7 +6,7 @@
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { systemClock } from '#base/clock'
 import { loadLimits } from '#engine/kernel/load/load-limits'
-import { advanceIntervalMs } from '#engine/scheduler/clock-advancer'
+import { advanceIntervalMs } from '#engine/leader/clock-advancer'
 import type { ManualClock } from './manual-clock.ts'
 import type { SerialExecutor } from './serial-executor.ts'
 import type { WorkerWatch } from './worker-watch.ts'

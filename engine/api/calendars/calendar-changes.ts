@@ -10,13 +10,13 @@ import type { RaftGroupId } from '#base/brand'
 import type { Calendar } from '#engine/catalog/calendar-record'
 import type { Router } from '#engine/cluster/router'
 import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
-import type { ShardCalls } from '#engine/scheduler/shard-calls'
-import { planAgain, type PlannedStep } from '#engine/scheduler/schedules/occurrence-plan'
+import type { ShardCalls } from '#engine/leader/shard-calls'
+import { planAgain, type PlannedStep } from '#engine/leader/schedules/occurrence-plan'
 import {
   createCalendarLookup,
   compileScheduleTimes,
   type TimeSources,
-} from '#engine/scheduler/schedules/schedule-times'
+} from '#engine/leader/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { idOf, joinKey, namespaceOf, type ScheduleRecord, type ScheduleStep } from '#machine'

@@ -1,7 +1,7 @@
 // Expresses each node's clock as an offset from the median of all clocks. The answering node has
 // measured them against its own clock, which may be the wrong one (HEALTH-3).
 
-import type { PeerClock } from '#engine/scheduler/clock-quorum'
+import type { PeerClock } from '#engine/leader/clock-quorum'
 
 export interface ClockOffset {
   readonly offsetMs: number

@@ -20,7 +20,7 @@ import { addNote } from '../operations/operation-notes.ts'
 import type { OperationStep } from '../operations/operation-runner.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { buildWriteRequest } from '../request/shard-calls.ts'
-import type { ListAnswer, ListRequest } from '#engine/scheduler/shard-calls'
+import type { ListAnswer, ListRequest } from '#engine/leader/shard-calls'
 
 export interface RewindDetails {
   /** Each shard's id and its clock when the operation was accepted. */

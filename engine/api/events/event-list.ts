@@ -4,7 +4,7 @@
 //       disagreed. The merge therefore compares only the first event of each shard's list, and
 //       never sorts by time.
 
-import type { EventsAnswer } from '#engine/scheduler/shard-calls'
+import type { EventsAnswer } from '#engine/leader/shard-calls'
 import type { EventPosition, EventPrefilter, ShardEvent } from '#engine/shard/event-log'
 import type { EventsRequest } from '#engine/shard/read-events'
 import { joinKey } from '#machine'

@@ -4,7 +4,7 @@ import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import type { Router } from '#engine/cluster/router'
-import type { EventsAnswer } from '#engine/scheduler/shard-calls'
+import type { EventsAnswer } from '#engine/leader/shard-calls'
 import type { EventsRequest } from '#engine/shard/read-events'
 
 export interface EventContext {

@@ -2,7 +2,7 @@
 
 import type { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
-import type { EventsAnswer } from '#engine/scheduler/shard-calls'
+import type { EventsAnswer } from '#engine/leader/shard-calls'
 import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
 import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
 import { attemptToWire, taskToWire, visibleState } from '#engine/shard/task-output'

@@ -3,7 +3,7 @@
 // forecast applies the model three times in a row: for a queue, its namespace and the cluster. This
 // file does no I/O.
 
-import { slotMs } from '#engine/scheduler/forecast/slot-counts'
+import { slotMs } from '#engine/leader/forecast/slot-counts'
 
 const slotsPerMinute = 60_000 / slotMs
 /** A slow start begins at this fraction of the full rate (dispatch/limits/token-bucket.ts). */

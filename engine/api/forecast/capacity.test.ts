@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
-import { ThroughputMeter } from '#engine/scheduler/forecast/throughput-meter'
+import type { ShardForecast } from '#engine/leader/forecast/shard-forecast'
+import { ThroughputMeter } from '#engine/leader/forecast/throughput-meter'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { EntrySummary } from '#engine/shard/entry-summary'
 import { Capacities, type CapacityContext } from './capacity.ts'

@@ -7,13 +7,13 @@ import { isPaused } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
+import type { ShardForecast } from '#engine/leader/forecast/shard-forecast'
 import {
   type Burst,
   type QueueThroughput,
   computeDrainRate,
   type Throughput,
-} from '#engine/scheduler/forecast/throughput-meter'
+} from '#engine/leader/forecast/throughput-meter'
 import { type LimitView, type ScopeLimit, toHostScope } from '#engine/dispatch/limits/limit-view'
 import { idOf, keyPrefix, namespaceOf, splitKey } from '#machine'
 

@@ -4,7 +4,7 @@
 import type { Clock } from '#base/clock'
 import { compareText } from '#base/order'
 import type { Output } from '#engine/kernel/wire-types'
-import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
+import type { ShardForecast } from '#engine/leader/forecast/shard-forecast'
 import type { Capacities } from './capacity.ts'
 import type { ForecastRequest } from './forecast-input.ts'
 import { limitsToWire, stepsToWire } from './forecast-output.ts'

@@ -1,7 +1,7 @@
 // Writes the notes of a forecast, which explain its assumptions and gaps to the user.
 
-import { countLimits } from '#engine/scheduler/forecast/queue-plan'
-import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
+import { countLimits } from '#engine/leader/forecast/queue-plan'
+import type { ShardForecast } from '#engine/leader/forecast/shard-forecast'
 import type { Span } from '#engine/kernel/time-span'
 import { idOf, namespaceOf } from '#machine'
 import type { ForecastRequest } from './forecast-input.ts'

@@ -2,8 +2,8 @@
 
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import type { RunSource } from '#engine/scheduler/forecast/run-plan'
-import { slotMs } from '#engine/scheduler/forecast/slot-counts'
+import type { RunSource } from '#engine/leader/forecast/run-plan'
+import { slotMs } from '#engine/leader/forecast/slot-counts'
 import { splitKey } from '#machine'
 import { describeDuration, tryDescribeCron } from '../service/time-words.ts'
 import type { Capacity } from './capacity.ts'

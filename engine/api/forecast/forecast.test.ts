@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
-import { pacerOf, workCosts } from '#engine/scheduler/forecast/pacer'
+import { pacerOf, workCosts } from '#engine/leader/forecast/pacer'
 import { createTicker } from '#engine/testing/job-ticker'
 import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'

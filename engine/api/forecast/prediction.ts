@@ -2,9 +2,9 @@
 // through the limits of their queue, their namespace and the cluster (backlog-model.ts).
 
 import { type Clock, nextTurn } from '#base/clock'
-import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
+import type { ShardForecast } from '#engine/leader/forecast/shard-forecast'
 import type { Span } from '#engine/kernel/time-span'
-import { type QueueSlots, slotMs } from '#engine/scheduler/forecast/slot-counts'
+import { type QueueSlots, slotMs } from '#engine/leader/forecast/slot-counts'
 import { namespaceOf } from '#machine'
 import { type Arrivals, type Backlog, simulateLimit } from './backlog-model.ts'
 import type { Capacities, Capacity } from './capacity.ts'

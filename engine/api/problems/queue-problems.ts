@@ -2,7 +2,7 @@
 // missing or stuck workers, and late tasks.
 
 import { durationMs } from '#engine/kernel/wire-time'
-import type { BlockReason } from '#engine/scheduler/reports/wait-reason'
+import type { BlockReason } from '#engine/leader/reports/wait-reason'
 import { joinKey } from '#machine'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'

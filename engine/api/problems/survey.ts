@@ -17,8 +17,8 @@ import type {
   ConditionsQuery,
   QueueDetails,
   ShardConditions,
-} from '#engine/scheduler/reports/shard-conditions'
-import type { BlockReason } from '#engine/scheduler/reports/wait-reason'
+} from '#engine/leader/reports/shard-conditions'
+import type { BlockReason } from '#engine/leader/reports/wait-reason'
 import { joinKey, type QualifiedName, splitKey } from '#machine'
 import type { ShardContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'

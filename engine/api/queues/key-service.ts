@@ -14,7 +14,7 @@ import {
 import { afterWrite } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import type { ShardCalls } from '#engine/scheduler/shard-calls'
+import type { ShardCalls } from '#engine/leader/shard-calls'
 import { type KeyCounts, mergeQueueKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
 import type {
   CallContext,

@@ -11,7 +11,7 @@ import type {
   ReadRequest,
   WriteAnswer,
   WriteRequest,
-} from '#engine/scheduler/shard-calls'
+} from '#engine/leader/shard-calls'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { parseEtagVersion } from '#engine/shard/task-output'
 import { type Command, joinKey, type Outcome, type QualifiedName, requestSpan } from '#machine'

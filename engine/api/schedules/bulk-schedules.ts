@@ -3,7 +3,7 @@
 
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
-import { ScheduleCache, type TimeSources } from '#engine/scheduler/schedules/schedule-times'
+import { ScheduleCache, type TimeSources } from '#engine/leader/schedules/schedule-times'
 import { idOf, keepsPause, lifeOf, type ScheduleRecord } from '#machine'
 import { apiCodec } from '#proto'
 import {

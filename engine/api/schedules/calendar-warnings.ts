@@ -2,7 +2,7 @@
 // explanations.
 
 import { describeCalendarEnd, findNearEnd, outlastsCalendar } from '#engine/catalog/calendar-end'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import type { Warning } from '../request/warnings.ts'
 import type { ScheduleContext } from './schedule-calls.ts'
 

@@ -6,11 +6,8 @@
 
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { findNewestTimes } from '#engine/scheduler/schedules/newest-times'
-import {
-  compileScheduleTimes,
-  type ScheduleTimes,
-} from '#engine/scheduler/schedules/schedule-times'
+import { findNewestTimes } from '#engine/leader/schedules/newest-times'
+import { compileScheduleTimes, type ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { taskToWire, visibleState } from '#engine/shard/task-output'
 import {

@@ -1,7 +1,7 @@
 // Warns about options of a schedule or its task template that conflict with each other, so that
 // runs would be lost or an option would have no effect.
 
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import type { SchedulePolicy, TaskDefinition } from '#machine'
 import { apiLimits } from '#proto'
 import { unusedOptionWarning, type Warning } from '../request/warnings.ts'

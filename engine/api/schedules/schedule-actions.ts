@@ -3,8 +3,8 @@
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
-import { planStep, type StepBounds } from '#engine/scheduler/schedules/occurrence-plan'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { planStep, type StepBounds } from '#engine/leader/schedules/occurrence-plan'
+import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import { taskToWire } from '#engine/shard/task-output'
 import {
   type Command,

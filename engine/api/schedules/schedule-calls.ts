@@ -10,7 +10,7 @@ import {
   ScheduleCache,
   type ScheduleTimes,
   type TimeSources,
-} from '#engine/scheduler/schedules/schedule-times'
+} from '#engine/leader/schedules/schedule-times'
 import type { ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { formatEtag } from '#engine/shard/task-output'
 import {

@@ -5,7 +5,7 @@ import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { zoneOf } from '#engine/schedule/index'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { visibleState } from '#engine/shard/task-output'
 import {

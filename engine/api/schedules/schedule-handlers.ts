@@ -1,7 +1,7 @@
 // Binds all methods on schedules to one context, so that they share the cache of compiled times.
 
 import { LimitView } from '#engine/dispatch/limits/limit-view'
-import { ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
+import { ScheduleCache, createTimeSources } from '#engine/leader/schedules/schedule-times'
 import { forecastMethods } from '../forecast/forecast-service.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { type Handlers, serve } from '../request/methods.ts'

@@ -8,10 +8,7 @@ import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { hasNearestWeekday, validateNewDefinition, SpecError } from '#engine/schedule/index'
-import {
-  compileScheduleTimes,
-  type ScheduleTimes,
-} from '#engine/scheduler/schedules/schedule-times'
+import { compileScheduleTimes, type ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import {
   decodeSchedule,
   retainedLocalDays,

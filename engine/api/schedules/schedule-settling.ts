@@ -9,7 +9,7 @@ import {
   planExcludedTimes,
   type PlannedStep,
   planStep,
-} from '#engine/scheduler/schedules/occurrence-plan'
+} from '#engine/leader/schedules/occurrence-plan'
 import { lifeOf, type ScheduleRecord, type ScheduleStep } from '#machine'
 import { type ScheduleContext, tryCompileTimes } from './schedule-calls.ts'
 

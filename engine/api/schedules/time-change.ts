@@ -7,8 +7,8 @@
 //       response has a warning that names the run.
 
 import { comparePeriods, type Evaluator } from '#engine/schedule/index'
-import { planStep } from '#engine/scheduler/schedules/occurrence-plan'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { planStep } from '#engine/leader/schedules/occurrence-plan'
+import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import {
   idOf,
   type LastOccurrence,

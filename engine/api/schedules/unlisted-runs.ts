@@ -2,7 +2,7 @@
 // limited number of runs, which the state machine cancels when the schedule is deleted. This file
 // finds the rest by scanning the shard's tasks.
 
-import type { ListAnswer } from '#engine/scheduler/shard-calls'
+import type { ListAnswer } from '#engine/leader/shard-calls'
 import { idOf, lifeOf, namespaceOf, type ScheduleRecord } from '#machine'
 import { unconditional } from '../operations/bulk-step.ts'
 import type { ShardContext } from '../request/context.ts'

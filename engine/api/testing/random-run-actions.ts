@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import type { Prng } from '#base/prng'
-import type { ModelRun, ScheduleModel } from '#engine/scheduler/testing/schedule-model'
+import type { ModelRun, ScheduleModel } from '#engine/leader/testing/schedule-model'
 import { expire, readRecord, runId, runOperation, startMember, tryLease } from './run-actions.ts'
 import type { ScheduleFixture } from './schedule-fixture.ts'
 import { at } from './schedule-requests.ts'

@@ -1,7 +1,7 @@
 // Reads cluster events and the audit log from the local metadata replica.
 
 import type { Clock } from '#base/clock'
-import type { EventsAnswer } from '#engine/scheduler/shard-calls'
+import type { EventsAnswer } from '#engine/leader/shard-calls'
 import { type EventsRequest, readEvents } from '#engine/shard/read-events'
 import type { AuditLog } from './audit-log.ts'
 import type { MetadataGroup } from './metadata-group.ts'

@@ -15,7 +15,7 @@ import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/s
 import { buildSoloLeader } from '#engine/testing/solo-leader'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { ExecutorSession } from '../executors/executor-session.ts'
-import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
+import type { LeaderScheduler } from '#engine/leader/leader-scheduler'
 import { concurrencyKeys, hostMovesPerPassMax, ResourceQueues } from './resource-queues.ts'
 
 const concurrency = 64

@@ -15,7 +15,7 @@ import { type Clock, pause } from '#base/clock'
 import type { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import type { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
+import type { LeaderScheduler } from '#engine/leader/leader-scheduler'
 
 /** The polling interval. Committing a log entry takes a few milliseconds. */
 const pollMs = 2

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { ClockQuorum } from '#engine/scheduler/clock-quorum'
+import { ClockQuorum } from '#engine/leader/clock-quorum'
 import { clockOffsetMsMax, measureClockSkew } from './clock-health.ts'
 
 /** Node 1 and its peers, with wall clocks that the test sets. */

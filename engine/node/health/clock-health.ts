@@ -4,7 +4,7 @@
 // a majority differs from it in the same direction, so the median clock is always accepted.
 
 import type { NodeId } from '#base/brand'
-import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
+import type { ClockQuorum } from '#engine/leader/clock-quorum'
 
 /**
  * A clock that is further than this from a majority of clocks counts as wrong. Synchronised clocks

@@ -4,7 +4,7 @@
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { Router } from '#engine/cluster/router'
-import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { LocalShard } from '#engine/leader/local-shard'
 
 const answerMsMax = 2_000
 

@@ -4,7 +4,7 @@
 import { nextTurn } from '#base/clock'
 import { ActivePauses } from '#engine/catalog/active-pauses'
 import { ResourceView } from '#engine/catalog/resource-view'
-import type { DueNow } from '#engine/scheduler/shard-queries'
+import type { DueNow } from '#engine/leader/shard-queries'
 import {
   attemptOutcomes,
   countedStates,

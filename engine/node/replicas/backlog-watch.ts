@@ -7,7 +7,7 @@ import type { MemoryShortage } from '#engine/cluster/metadata/node-status'
 import { createKeyPool, createTaskPool } from '#engine/dispatch/memory/lane-pools'
 import { applyMemoryRule, reserveShare } from '#engine/dispatch/memory/memory-rule'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
-import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { LocalShard } from '#engine/leader/local-shard'
 import {
   type BacklogBudget,
   bytesOf,

@@ -14,7 +14,7 @@ import {
   hostReasons,
   type TaskAhead,
   type WaitReason,
-} from '#engine/scheduler/reports/wait-reason'
+} from '#engine/leader/reports/wait-reason'
 import { executorName, visibleState } from '#engine/shard/task-output'
 import {
   isContentInDoubt,

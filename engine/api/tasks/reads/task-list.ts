@@ -5,7 +5,7 @@
 import type { RaftGroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
-import type { ListRequest } from '#engine/scheduler/shard-calls'
+import type { ListRequest } from '#engine/leader/shard-calls'
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import { taskToWire } from '#engine/shard/task-output'
 import { apiLimits, shardOf } from '#proto'
