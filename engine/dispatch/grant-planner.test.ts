@@ -18,7 +18,7 @@ import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { apiCodec } from '#proto'
 import { ExecutorSession } from './executors/executor-session.ts'
-import { ResourceQueues } from './hosts/resource-queues.ts'
+import { ResourceQueues } from './admissions/breaker-queues.ts'
 import { LaneTurns } from './slots/lane-turns.ts'
 
 const noBytes = new Uint8Array(0)

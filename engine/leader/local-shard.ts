@@ -12,7 +12,7 @@ import { readTaskViews } from '#engine/shard/task-view'
 import { TaskWaits } from '#engine/shard/task-waits'
 import { readTaskOrBufferedRun, type RecordReader } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
-import type { ShardLimits } from '#engine/dispatch/permits/shard-limits'
+import type { ShardLimits } from '#engine/dispatch/limits/shard-limits'
 import type { Proposer } from './proposer.ts'
 import {
   explainWaitReason,

@@ -27,7 +27,7 @@ import {
   type ShardForecast,
   ShardForecaster,
 } from './forecast/shard-forecast.ts'
-import type { LimitView } from '#engine/dispatch/limits/limit-view'
+import type { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { TimeSources } from './schedules/schedule-times.ts'
 import { countQueueKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
 import { computeShardQueueStats, type ShardQueueStats } from './reports/queue-stats.ts'

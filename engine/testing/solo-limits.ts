@@ -2,9 +2,9 @@
 
 import type { Clock } from '#base/clock'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { LimitView } from '#engine/dispatch/limits/limit-view'
-import type { PermitReport } from '#engine/dispatch/limits/permit-calls'
-import { ShardLimits } from '#engine/dispatch/permits/shard-limits'
+import { LimitView } from '#engine/dispatch/scopes/limit-view'
+import type { PermitReport } from '#engine/dispatch/coordinator/permit-calls'
+import { ShardLimits } from '#engine/dispatch/limits/shard-limits'
 import type { ShardReplica } from '#engine/shard/replica'
 import { soloRaftGroup } from './solo-raft-group.ts'
 

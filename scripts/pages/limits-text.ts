@@ -248,7 +248,7 @@ When a task's retention ends, all its request ids are forgotten.
 | size of the audit log | {cluster/metadata/audit-log#keptBytesMax} |
 | log that a node keeps for continuous backup | {cluster/backup/archiver#nodeBytesMax} |
 | part of that log that one shard can use | {cluster/backup/archiver#groupBytesMax} |
-| an at-most-once task's wait for a backup | {dispatch/wait-lists/archive-wait#archiveWaitMsMax} |
+| an at-most-once task's wait for a backup | {dispatch/pass/archive-wait#archiveWaitMsMax} |
 | archived tasks in one undelete or undo | {node/undelete/task-selection#undeleteTasksMax} |
 | records in one UndeleteTasks, or groups in one UncancelTasks | {undoItemsMax} |
 `

@@ -70,7 +70,7 @@ export const connectionLimitMutants: readonly Mutant[] = [
   {
     id: 'auto-taken-as-fixed',
     rule: 'LIMIT-17',
-    file: 'engine/dispatch/limits/limit-view.ts',
+    file: 'engine/dispatch/scopes/limit-view.ts',
     find: 'isAdaptive: connections.adaptive',
     replace: 'isAdaptive: false',
     effect: 'a receiver gets the ceiling at once',

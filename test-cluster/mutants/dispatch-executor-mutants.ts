@@ -119,7 +119,7 @@ export const dispatchExecutorMutants: readonly Mutant[] = [
   {
     id: 'asking-task-ignores-key-pause',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: 'isPaused(held.task)',
     replace:
       'isPaused({ ...held.task, definition: { ...held.task.definition, extra: undefined } })',
@@ -128,7 +128,7 @@ export const dispatchExecutorMutants: readonly Mutant[] = [
   {
     id: 'paused-line-asks-for-each-task',
     rule: 'LIMIT-35',
-    file: 'engine/dispatch/permits/shard-limits.ts',
+    file: 'engine/dispatch/limits/shard-limits.ts',
     find: 'const followersMax = 100',
     replace: 'const followersMax = 0',
     effect: 'each task of a paused line costs a round trip to the coordinator',

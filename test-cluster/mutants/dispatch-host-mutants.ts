@@ -7,7 +7,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'new-host-counts-as-slow',
     rule: 'LIMIT-10',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'if (this.breakers.isFresh(host, nowMs)) return quickMoveWeight',
     replace: '',
     effect: 'the start of every burst is parked, and so read twice',
@@ -15,7 +15,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'fast-host-counts-as-slow',
     rule: 'LIMIT-10',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'const answersPerWeight = 128',
     replace: 'const answersPerWeight = Infinity',
     effect: "a fast host's burst is parked, and so read twice",
@@ -23,7 +23,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'burst-parked-without-rest',
     rule: 'LIMIT-10',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'this.metQuick ||= isQuick',
     replace: '',
     effect: 'passes follow each other until a burst is parked after all',
@@ -31,7 +31,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'failing-route-counts-as-fast',
     rule: 'LIMIT-30',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'target === host ? this.computeMoveCost(host, nowMs) : 1',
     replace: 'this.computeMoveCost(host, nowMs)',
     effect: "a failing route's backlog hides the tasks behind it",
@@ -39,7 +39,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'new-leader-parks-slowly',
     rule: 'LEADER-30',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: '(this.sortingCost ?? weight)',
     replace: 'weight',
     effect: "a new leader needs sixteen times as many passes to sort a slow host's backlog",
@@ -47,7 +47,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'new-leader-parks-bursts',
     rule: 'LEADER-30',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'isQuick ? weight : (this.sortingCost ?? weight)',
     replace: 'this.sortingCost ?? weight',
     effect: "a new leader parks a fast host's backlog, and so reads it twice",
@@ -55,7 +55,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'expired-task-waits-for-host',
     rule: 'LIMIT-11',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: "isTooLateToStart(task, asOfMs, due().machine.level) ? '' : this.hostOf(task)",
     replace: 'this.hostOf(task)',
     effect: 'a task that can only expire waits for a connection first',
@@ -63,7 +63,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'expired-task-takes-connection',
     rule: 'LIMIT-11',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'if (!isTooLateToStart(task, asOfMs, due().machine.level)) this.acquire(task)',
     replace: 'this.acquire(task)',
     effect: 'expiring tasks keep live ones from their host',
@@ -71,7 +71,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'released-task-loses-connection',
     rule: 'LIMIT-10',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'room -= due.lanes.releasedCount(waitList)',
     replace: '',
     effect: 'a task that has waited longest for its host goes to the end of the list',
@@ -79,7 +79,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'new-task-passes-urgent-one',
     rule: 'TURN-5',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'room -= this.lists?.lanes.countAhead(',
     replace: 'void this.lists?.lanes.countAhead(',
     effect: "a new task takes the connection for which another shard's urgent one waits",
@@ -87,7 +87,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'queues-share-a-host-list',
     rule: 'TURN-3',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'last?.queue === queue',
     replace: 'last !== undefined',
     effect: "one queue's tasks wait on the list of another",
@@ -95,7 +95,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'hanging-attempts-unwatched',
     rule: 'LIMIT-33',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'return mayTurnSlow ? Math.min(inMs, routeLimits.slowMs / 2) : inMs',
     replace: 'return inMs',
     effect: 'a route that hangs in one shard blocks the other routes of its host',
@@ -103,7 +103,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'tasks-ahead-ignore-priority',
     rule: 'TURN-5',
-    file: 'engine/dispatch/hosts/host-lanes.ts',
+    file: 'engine/dispatch/admissions/host-lanes.ts',
     find: ' && last.priority === priority',
     replace: '',
     effect: 'a plain task passes urgent ones if it follows an even more urgent one',
@@ -111,7 +111,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'tasks-ahead-outlive-pass',
     rule: 'TURN-5',
-    file: 'engine/dispatch/hosts/host-lanes.ts',
+    file: 'engine/dispatch/admissions/host-lanes.ts',
     find: 'if (this.#ahead.size > 0) this.#ahead.clear()',
     replace: '',
     effect: 'new tasks wait for tasks that have long started',
@@ -119,7 +119,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'each-queue-gets-all-room',
     rule: 'LIMIT-10',
-    file: 'engine/dispatch/hosts/host-lanes.ts',
+    file: 'engine/dispatch/admissions/host-lanes.ts',
     find: 'this.#released.set(target, before + lanes.length)',
     replace: '',
     effect: 'two tasks are released for one connection, and one loses its place',
@@ -127,7 +127,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'queue-keeps-its-host',
     rule: 'TURN-6',
-    file: 'engine/dispatch/hosts/host-lanes.ts',
+    file: 'engine/dispatch/admissions/host-lanes.ts',
     find: 'turns.endTurn(laneSet, lanes, nowMs)',
     replace: '',
     effect: 'one queue keeps a host until its backlog is gone',
@@ -135,7 +135,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'left-room-forgotten',
     rule: 'TURN-5',
-    file: 'engine/dispatch/hosts/host-wait-lists.ts',
+    file: 'engine/dispatch/admissions/breaker-wait-lists.ts',
     find: 'hasRefiled || hasLeftRoom ||',
     replace: 'hasRefiled ||',
     effect: 'a connection that was left for a stuck shard stays idle',
@@ -143,7 +143,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'probe-waits-for-recheck',
     rule: 'LIMIT-8',
-    file: 'engine/dispatch/hosts/host-wait-lists.ts',
+    file: 'engine/dispatch/admissions/breaker-wait-lists.ts',
     find: 'if (probeAtMs <= nowMs) list.wakeAtMs',
     replace: 'if (true) list.wakeAtMs',
     effect: 'a host that is back is probed up to a second late',
@@ -151,7 +151,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'full-host-never-rechecked',
     rule: 'LIMIT-36',
-    file: 'engine/dispatch/hosts/host-wait-lists.ts',
+    file: 'engine/dispatch/admissions/breaker-wait-lists.ts',
     find: 'plain: 1_000',
     replace: 'plain: 3_600_000',
     effect: 'a raised limit has no effect until an attempt ends',
@@ -159,7 +159,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'full-hosts-wake-one-by-one',
     rule: 'LIMIT-36',
-    file: 'engine/dispatch/hosts/host-wait-lists.ts',
+    file: 'engine/dispatch/admissions/breaker-wait-lists.ts',
     find: '(Math.floor(nowMs / periodMs) + 1) * periodMs',
     replace: 'nowMs + periodMs',
     effect: 'each full host costs a pass every second',
@@ -167,7 +167,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'suspect-host-rarely-rechecked',
     rule: 'LIMIT-32',
-    file: 'engine/dispatch/hosts/host-wait-lists.ts',
+    file: 'engine/dispatch/admissions/breaker-wait-lists.ts',
     find: 'suspect: 500',
     replace: 'suspect: 3_000',
     effect: 'a slow route takes all connections back while other routes wait',
@@ -175,7 +175,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'failing-backlog-not-refiled',
     rule: 'LIMIT-30',
-    file: 'engine/dispatch/hosts/host-wait-lists.ts',
+    file: 'engine/dispatch/admissions/breaker-wait-lists.ts',
     find: 'suspects !== undefined && this.#refile(list, due)',
     replace: 'false',
     effect: 'a backlog whose route has begun to fail blocks the tasks behind it',
@@ -183,7 +183,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'released-tasks-not-counted',
     rule: 'LIMIT-10',
-    file: 'engine/dispatch/hosts/host-wait-lists.ts',
+    file: 'engine/dispatch/admissions/breaker-wait-lists.ts',
     find: 'Math.min(free - releasedCount, limit)',
     replace: 'Math.min(free, limit)',
     effect: 'each pass releases another task for the same connection',
@@ -191,7 +191,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'slow-success-frees-at-once',
     rule: 'LIMIT-32',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: 'admission && this.#options.monotonicMs() - admission.atMs < routeLimits.slowMs',
     replace: 'admission',
     effect: 'a slow route takes its connections back before it is known to be slow',
@@ -199,7 +199,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'asking-task-loses-connection',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: 'this.#planned.filter(({ key }) => !isAsking(key))',
     replace: 'this.#planned.filter(() => true)',
     effect: 'tasks that ask for permits exceed the limit of their host',
@@ -207,7 +207,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'stolen-attempt-counts-here',
     rule: 'LIMIT-7',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: 'if (planned !== undefined) this.#breakers.markRemote(planned.admission)',
     replace: '',
     effect: "attempts on other nodes reduce this node's room for new hosts",
@@ -215,7 +215,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'moved-lease-frees-connection',
     rule: 'STEAL-6',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: '    this.#leased.delete(key)\n    this.#planned.set(key, leased)\n',
     replace: '',
     effect: 'a lease that moves to another node no longer counts against its host',
@@ -223,7 +223,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'former-leader-forgets-attempts',
     rule: 'LIMIT-33',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: '!this.#options.isForHosts || !session.isExecuting(task, token)',
     replace: 'true',
     effect: 'other shards lease tasks that queue up behind hanging attempts',
@@ -231,7 +231,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'former-leader-learns-nothing',
     rule: 'LIMIT-8',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: 'if (one.wasSwept) this.#drop(one)',
     replace: 'this.#drop(one)',
     effect: "a hanging route takes all of a former leader's connections again",
@@ -239,7 +239,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'former-leader-waits-for-ever',
     rule: 'DISPATCH-2',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: 'one.wasSwept = true',
     replace: '',
     effect: "a shard that is down keeps a host's connections from the others",
@@ -247,7 +247,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'replaced-run-blames-host',
     rule: 'LIMIT-8',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: "wasAborted ? 'NONE' : signal",
     replace: 'signal',
     effect: "a schedule that replaces its slow runs opens its host's breaker",
@@ -255,7 +255,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'handshake-queue-not-polled',
     rule: 'REUSE-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: '    this.#wakeIn(recheckMs)\n    const room',
     replace: '    const room',
     effect: 'tasks wait although the queue of handshakes has room',
@@ -263,7 +263,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'first-handshake-wait-unwatched',
     rule: 'REUSE-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: '    this.#wakeIn(recheckMs)\n    return handshakeWaitList',
     replace: '    return handshakeWaitList',
     effect: 'the first task that waits for a handshake sets no timer',
@@ -271,7 +271,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'handshake-not-reserved',
     rule: 'REUSE-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: 'this.#backlog.reserve(origin)',
     replace: '',
     effect: 'one pass overfills the queue of handshakes',
@@ -279,7 +279,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'warm-host-stays-parked',
     rule: 'REUSE-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: 'this.#releaseWarmed(limit)',
     replace: '',
     effect: "a task waits for other hosts' handshakes although its host is warm",
@@ -287,7 +287,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'only-attempt-counts-as-warm',
     rule: 'REUSE-1',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: "guarantee === 'AT_LEAST_ONCE' && retry.maxAttempts !== 1",
     replace: 'true',
     effect: 'at-most-once tasks overfill the queue of handshakes',
@@ -295,7 +295,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'expired-task-waits-for-handshake',
     rule: 'REUSE-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: 'isTooLateToStart(task, asOfMs, this.#shard.due().machine.level) ? undefined : origin',
     replace: 'origin',
     effect: 'a task that can only expire waits for a handshake first',
@@ -303,7 +303,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'new-task-takes-handshake',
     rule: 'TURN-5',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: 'this.#backlog.room > this.#countAhead(task)',
     replace: 'this.#backlog.room > 0',
     effect: 'new tasks pass urgent ones that wait for a handshake',
@@ -311,7 +311,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'released-task-queues-again',
     rule: 'REUSE-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: 'if (this.#shard.due().lanes.wasReleased(key)) return 0',
     replace: '',
     effect: 'the task whose turn has come goes to the end of the list',
@@ -319,7 +319,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'every-shard-releases-all-room',
     rule: 'REUSE-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: 'Math.min(this.#backlog.room, releasedMax)',
     replace: 'this.#backlog.room',
     effect: 'every shard reads enough tasks to fill the whole queue of handshakes',
@@ -327,7 +327,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'released-tasks-block-urgent-one',
     rule: 'TURN-1',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: ', Math.min(room, 1))',
     replace: ', 0)',
     effect: 'an urgent task waits until plain ones have got their slots',
@@ -335,7 +335,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'thief-waits-for-handshakes',
     rule: 'LEADER-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: 'if (this.#isRemote) return undefined',
     replace: '',
     effect: "idle nodes get no tasks while their leader's handshakes queue",
@@ -343,7 +343,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'dead-hosts-never-forgotten',
     rule: 'REUSE-8',
-    file: 'engine/dispatch/hosts/handshake-waits.ts',
+    file: 'engine/dispatch/admissions/handshake-waits.ts',
     find: 'if (this.#keyCount > 2 * this.waitingCount) this.#sweep()',
     replace: '',
     effect: 'a leader keeps the key of every task that has waited for a dead host',
@@ -351,7 +351,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'blocked-keys-each-ask',
     rule: 'LIMIT-38',
-    file: 'engine/dispatch/hosts/blocked-followers.ts',
+    file: 'engine/dispatch/admissions/tasks-behind-refused.ts',
     find: 'refused.length === 0',
     replace: 'refused.length >= 0',
     effect: "blocked keys occupy a host's connections, one round trip after the other",
@@ -359,7 +359,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'free-keys-sent-to-lines',
     rule: 'LIMIT-38',
-    file: 'engine/dispatch/hosts/blocked-followers.ts',
+    file: 'engine/dispatch/admissions/tasks-behind-refused.ts',
     find: '!passing.has(nameWaitList(one))',
     replace: 'true',
     effect: 'one blocked key sends the tasks of all other keys to their lines',
@@ -367,7 +367,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'other-hosts-sent-to-lines',
     rule: 'LIMIT-38',
-    file: 'engine/dispatch/hosts/blocked-followers.ts',
+    file: 'engine/dispatch/admissions/tasks-behind-refused.ts',
     find: 'if (hosts.nameWaitList(next) !== hostList) break',
     replace: '',
     effect: 'tasks of other hosts and queues lose their turn',
@@ -375,7 +375,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'unlimited-task-sent-to-line',
     rule: 'LIMIT-38',
-    file: 'engine/dispatch/hosts/blocked-followers.ts',
+    file: 'engine/dispatch/admissions/tasks-behind-refused.ts',
     find: 'if (limits.findLackingScopes(next, asOfMs) === undefined) break',
     replace: '',
     effect: 'a task that needs no permit loses its turn',
@@ -383,7 +383,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'host-list-not-sent-to-lines',
     rule: 'LIMIT-38',
-    file: 'engine/dispatch/hosts/blocked-followers.ts',
+    file: 'engine/dispatch/admissions/tasks-behind-refused.ts',
     find: "due.lanes.parkedCount(hostList) > 0 ? hostList : ''",
     replace: "''",
     effect: 'newer tasks join their lines before those that wait for the host',
@@ -391,7 +391,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'healthy-node-hides-open-breaker',
     rule: 'S-10',
-    file: 'engine/dispatch/hosts/receiver-stats.ts',
+    file: 'engine/dispatch/admissions/receiver-stats.ts',
     find: 'reasonOrder.indexOf(a.reason) > reasonOrder.indexOf(b.reason) ? a.reason : b.reason',
     replace: 'b.reason',
     effect: 'a receiver looks busy although one node gets no answers from it',
@@ -399,7 +399,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'busy-route-hides-failing-one',
     rule: 'S-10',
-    file: 'engine/dispatch/hosts/host-delays.ts',
+    file: 'engine/dispatch/admissions/host-delays.ts',
     find: "reason === 'BUSY' ? Infinity : nextTryMs",
     replace: 'nextTryMs',
     effect: 'a host looks busy although one of its routes fails',
@@ -407,7 +407,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'failed-connection-blames-route',
     rule: 'LIMIT-30',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: 'if (hasFailedToConnect(attempt) && !routes.isBroker) return { retryAfterMs }',
     replace: '',
     effect: 'each route of a dead host uses up attempts to find that out',
@@ -415,7 +415,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'breaker-ignores-retry-after',
     rule: 'LIMIT-8',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: 'attempt.details?.retryAfterMs ?? 0',
     replace: '0',
     effect: 'a host gets requests during the pause for which it has asked',
@@ -423,7 +423,7 @@ export const dispatchHostMutants: readonly Mutant[] = [
   {
     id: 'silent-host-blames-key',
     rule: 'LIMIT-13',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: "signal === 'SILENT' ? 'NONE' : signal",
     replace: 'signal',
     effect: "one dead host holds back a customer's tasks for all other hosts",

@@ -46,7 +46,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'first-shard-asks-for-all',
     rule: 'LIMIT-41',
-    file: 'engine/dispatch/permits/ask-pacer.ts',
+    file: 'engine/dispatch/limits/ask-pacer.ts',
     find: 'const firstPassSize = 4',
     replace: 'const firstPassSize = 256',
     effect: "the first shard takes most keys' only slots",
@@ -54,7 +54,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'requests-never-grow',
     rule: 'LIMIT-41',
-    file: 'engine/dispatch/permits/ask-pacer.ts',
+    file: 'engine/dispatch/limits/ask-pacer.ts',
     find: '2 * last.count',
     replace: 'last.count',
     effect: 'a limited peak needs a log entry for every four tasks',
@@ -62,7 +62,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'waiting-backlog-counts-as-quiet',
     rule: 'LIMIT-41',
-    file: 'engine/dispatch/permits/ask-pacer.ts',
+    file: 'engine/dispatch/limits/ask-pacer.ts',
     find: '    if (hasReadyTasks) return\n',
     replace: '',
     effect: 'shards that seldom have a turn never fill their entries',
@@ -78,7 +78,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'resumed-tail-passes-head',
     rule: 'LIMIT-15',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: " && waitListTypeOf(lanes.releasedFrom(key)) !== 'pause'",
     replace: '',
     effect: 'newer tasks of a resumed queue pass those that wait for their host',
@@ -174,7 +174,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'bucket-as-small-as-burst',
     rule: 'LIMIT-1',
-    file: 'engine/dispatch/limits/token-bucket.ts',
+    file: 'engine/dispatch/scopes/token-bucket.ts',
     find: 'const bucketMsMin = 100',
     replace: 'const bucketMsMin = 0',
     effect: 'each short stall leaves a part of a high rate unused',
@@ -182,7 +182,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'late-token-lowers-rate',
     rule: 'LIMIT-1',
-    file: 'engine/dispatch/limits/token-bucket.ts',
+    file: 'engine/dispatch/scopes/token-bucket.ts',
     find: 'const latenessMs = 20',
     replace: 'const latenessMs = 0',
     effect: 'a rate with a burst of one is never reached',
@@ -190,7 +190,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'permits-in-transit-lower-rate',
     rule: 'LIMIT-20',
-    file: 'engine/dispatch/limits/token-bucket.ts',
+    file: 'engine/dispatch/scopes/token-bucket.ts',
     find: 'const transitMs = 50',
     replace: 'const transitMs = 0',
     effect: 'a distant shard gets less than the rate',
@@ -222,7 +222,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'shared-limit-asked-in-place',
     rule: 'cost',
-    file: 'engine/dispatch/permits/shard-limits.ts',
+    file: 'engine/dispatch/limits/shard-limits.ts',
     find: 'shared !== undefined || ',
     replace: '',
     effect: "each task behind a queue's limit holds a slot in vain, and is reported three times",
@@ -230,7 +230,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'blocked-key-asks-again',
     rule: 'cost',
-    file: 'engine/dispatch/permits/shard-limits.ts',
+    file: 'engine/dispatch/limits/shard-limits.ts',
     find: 'this.waiting.hasOlderTask(task) ||',
     replace: '',
     effect: 'each task of a blocked key holds a slot in vain, and is reported three times',
@@ -238,7 +238,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'silent-coordinator-asked',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/permits/shard-limits.ts',
+    file: 'engine/dispatch/limits/shard-limits.ts',
     find: ' || !permits.canAsk(task)',
     replace: '',
     effect: "limited tasks fill a node's slots while their coordinator is silent",
@@ -246,7 +246,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
   {
     id: 'permit-lost-at-busy-host',
     rule: 'TURN-3',
-    file: 'engine/dispatch/permits/shard-limits.ts',
+    file: 'engine/dispatch/limits/shard-limits.ts',
     find: 'line !== undefined && isHostBusy()',
     replace: 'false',
     effect: 'a limited queue gets no connection until an unlimited backlog has ended',

@@ -42,7 +42,7 @@ export const dispatchPassMutants: readonly Mutant[] = [
   {
     id: 'waits-ended-without-slice',
     rule: 'TURN-8',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'slice.noteMoved()',
     replace: '',
     effect: 'on a slow node, webhooks that expire together delay other tenants',

@@ -246,7 +246,7 @@ export const dispatchPermitMutants: readonly Mutant[] = [
   {
     id: 'scarce-token-waits-for-batch',
     rule: 'PEAK-9',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: 'limit.ratePerSecond < 1',
     replace: 'false',
     effect: 'a change of leader loses hourly tokens',
@@ -254,7 +254,7 @@ export const dispatchPermitMutants: readonly Mutant[] = [
   {
     id: 'awaited-permit-waits-for-batch',
     rule: 'PEAK-9',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: 'isAwaited(task, lanes)',
     replace: 'false',
     effect: 'a busy node works off a limited backlog at four tasks a second',
@@ -262,7 +262,7 @@ export const dispatchPermitMutants: readonly Mutant[] = [
   {
     id: 'departed-task-keeps-permit',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: 'if (!this.#tasks.has(task.key)) limits.permits.held.release(task.key)',
     replace: '',
     effect: 'a cancelled task blocks its key for two seconds',
@@ -270,7 +270,7 @@ export const dispatchPermitMutants: readonly Mutant[] = [
   {
     id: 'permitted-task-passes-line',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: '    if (waiting.hasOlderTask(task)) return true\n',
     replace: '',
     effect: 'a task starts before an older one of its key that was refused',
@@ -278,7 +278,7 @@ export const dispatchPermitMutants: readonly Mutant[] = [
   {
     id: 'permitted-task-passes-holder',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: "permits?.held.listReturnedTasks(scopes?.[0] ?? '') ?? []",
     replace: '[]',
     effect: 'a task starts before an older one of its key that waits for a slot',
@@ -286,7 +286,7 @@ export const dispatchPermitMutants: readonly Mutant[] = [
   {
     id: 'scopes-always-looked-up',
     rule: 'LIMIT-35',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: 'limitsVersion !== limits.view.version',
     replace: 'true',
     effect: 'each task that asks in place has its limits looked up three times',

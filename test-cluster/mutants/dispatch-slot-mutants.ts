@@ -166,7 +166,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'second-change-not-awaited',
     rule: 'ARCHIVE-11',
-    file: 'engine/dispatch/wait-lists/archive-wait.ts',
+    file: 'engine/dispatch/pass/archive-wait.ts',
     find: 'slot.versions.get(task.key) !== task.version',
     replace: '!slot.versions.has(task.key)',
     effect: 'a restored cluster repeats an at-most-once task that was changed twice',
@@ -174,7 +174,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'archive-wait-chases-the-log',
     rule: 'ARCHIVE-11',
-    file: 'engine/dispatch/wait-lists/archive-wait.ts',
+    file: 'engine/dispatch/pass/archive-wait.ts',
     find: 'slot.versions.get(task.key) !== task.version',
     replace: 'true',
     effect: 'in a busy shard, a changed task always waits the longest time',
@@ -182,7 +182,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'archive-not-polled',
     rule: 'ARCHIVE-11',
-    file: 'engine/dispatch/wait-lists/archive-wait.ts',
+    file: 'engine/dispatch/pass/archive-wait.ts',
     find: '    wakeIn(recheckMs)\n',
     replace: '',
     effect: 'a task waits although its change is archived',
@@ -190,7 +190,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'archive-list-for-each-change',
     rule: 'ARCHIVE-11',
-    file: 'engine/dispatch/wait-lists/archive-wait.ts',
+    file: 'engine/dispatch/pass/archive-wait.ts',
     find: 'const slotMs = 250',
     replace: 'const slotMs = 1',
     effect: 'each pass visits thousands of wait lists',
@@ -198,7 +198,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'archive-wait-follows-wrong-clock',
     rule: 'ARCHIVE-11',
-    file: 'engine/dispatch/wait-lists/archive-wait.ts',
+    file: 'engine/dispatch/pass/archive-wait.ts',
     find: ' || task.updatedAtMs > asOfMs + archiveWaitMsMax',
     replace: '',
     effect: 'a change by a clock that was far ahead blocks its task until then',
@@ -206,7 +206,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'future-run-ahead-of-archive',
     rule: 'ARCHIVE-11',
-    file: 'engine/dispatch/wait-lists/archive-wait.ts',
+    file: 'engine/dispatch/pass/archive-wait.ts',
     find: "origin?.run?.source === 'MANUAL' && origin.nominalMs > createdAtMs",
     replace: 'false',
     effect: 'a restored schedule repeats an occurrence that was run by hand',
@@ -214,7 +214,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'stale-timers-hide-deadline',
     rule: 'LIMIT-16',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'this.options.wakeAt(this.options.clock.wallMs() + 1)',
     replace: '',
     effect: 'a paused task outlives its start deadline',
@@ -222,7 +222,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'dropped-ending-forgotten',
     rule: 'LIMIT-16',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'if (error !== undefined) for (const task of ended) this.setTimer(task, asOfMs)',
     replace: '',
     effect: 'a paused task outlives its start deadline',
@@ -230,7 +230,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'old-task-never-rechecked',
     rule: 'LIMIT-11',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'const recheckMs = 60_000',
     replace: 'const recheckMs = 36_000_000',
     effect: 'a task that is too old waits on for a host that has died since',
@@ -238,7 +238,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'old-task-polled',
     rule: 'LIMIT-11',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'const recheckMs = 60_000',
     replace: 'const recheckMs = 1',
     effect: "a slow host's old backlog is read again in every pass",
@@ -246,7 +246,7 @@ export const dispatchSlotMutants: readonly Mutant[] = [
   {
     id: 'stale-wait-timers-kept',
     rule: 'LIMIT-16',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'const sweepFrom = 4_096',
     replace: 'const sweepFrom = Infinity',
     effect: 'each task that has ever waited takes memory until its deadline',

@@ -94,7 +94,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'permits-saved-up',
     rule: 'LIMIT-20',
-    file: 'engine/dispatch/limits/token-bucket.ts',
+    file: 'engine/dispatch/scopes/token-bucket.ts',
     find: 'capacityOf(limit) - stuck',
     replace: 'capacityOf(limit)',
     effect: 'a busy node collects permits, and later spends them all at once',
@@ -102,7 +102,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'empty-bucket-swept',
     rule: 'LIMIT-1',
-    file: 'engine/dispatch/limits/token-bucket.ts',
+    file: 'engine/dispatch/scopes/token-bucket.ts',
     find: ' && this.tokens >= capacityOf(limit)',
     replace: '',
     effect: 'a key with a low rate gets a new token whenever many other keys appear',

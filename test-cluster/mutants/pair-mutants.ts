@@ -30,7 +30,7 @@ export const pairMutants: readonly Mutant[] = [
   {
     id: 'held-task-outlives-deadline',
     rule: 'LIMIT-16',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'computeWaitDeadline(task, asOfMs, level)\n      : computeLatestStartMs(task, level)',
     replace: 'computeWaitDeadline(task, asOfMs, level) : Infinity',
     effect: 'a task of a paused queue expires only when the pause ends',

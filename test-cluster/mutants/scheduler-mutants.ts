@@ -16,7 +16,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'dead-host-waited-for',
     rule: 'LIMIT-11',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'const startMs = computeLatestStartMs(task, level)',
     replace: 'const startMs = Infinity',
     effect: 'a task that is of no use any more waits on for a host that is dead',
@@ -24,7 +24,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'slow-host-given-up',
     rule: 'LIMIT-11',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: '(trouble && isTooOld(task, asOfMs))',
     replace: 'isTooOld(task, asOfMs)',
     effect: 'tasks end unsent although their host answers, one after the other',
@@ -32,7 +32,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'old-before-the-wait',
     rule: 'LIMIT-11',
-    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-timeouts.ts',
     find: 'ageMs >= asOfMs ? ageMs : asOfMs + retry.maxAgeMs',
     replace: 'ageMs',
     effect: 'after a long pause, a host that is away for a moment ends all that waited',
@@ -40,7 +40,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'turns-passed-at-a-host',
     rule: 'LIMIT-15',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: 'if (hasRoom && !this.wouldOvertake(task, waitList, due)) return undefined',
     replace: 'if (hasRoom) return undefined',
     effect: 'a tenant with many tasks gets three times its share at a busy host',
@@ -88,7 +88,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'taken-over-fills-the-host',
     rule: 'LIMIT-12',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: ' || due.machine.isTakenOver(task)',
     replace: '',
     effect: 'a receiver that reports hours later gets a few dozen tasks, and then no more',
@@ -96,7 +96,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'success-holds-its-host',
     rule: 'LIMIT-31',
-    file: 'engine/dispatch/hosts/held-admissions.ts',
+    file: 'engine/dispatch/admissions/held-admissions.ts',
     find: 'leased?.token === token',
     replace: 'leased?.token === -1',
     effect: 'with slow commits, tasks wait for a host whose connections are idle',
@@ -104,7 +104,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'blocked-hosts-are-polled',
     rule: 'LIMIT-36',
-    file: 'engine/dispatch/hosts/host-wait-lists.ts',
+    file: 'engine/dispatch/admissions/breaker-wait-lists.ts',
     find: 'free < 1 && releasedCount === 0',
     replace: 'free < 0 && releasedCount === 0',
     effect: 'each step costs more with every host that has no room',
@@ -112,7 +112,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'asking-task-ignores-pause',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: ' && !this.#options.isPaused(held.task)',
     replace: '',
     effect: 'a task starts after its queue was paused',
@@ -120,7 +120,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'asking-task-ignores-update',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/permits/asking-tasks.ts',
+    file: 'engine/dispatch/limits/asking-tasks.ts',
     find: ' && due.machine.readTask(key)?.version === version',
     replace: '',
     effect: "a task starts with the permit of its former key, and exceeds the new one's limit",
@@ -128,7 +128,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'asking-task-passes-permit-holder',
     rule: 'LIMIT-34',
-    file: 'engine/dispatch/permits/shard-limits.ts',
+    file: 'engine/dispatch/limits/shard-limits.ts',
     find: 'permits.held.hasReturnedTask(scope) ||',
     replace: '',
     effect: "on a full node, a key's tasks start out of order",
@@ -136,7 +136,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'key-deaf-to-throttling',
     rule: 'LIMIT-13',
-    file: 'engine/dispatch/hosts/resource-queues.ts',
+    file: 'engine/dispatch/admissions/breaker-queues.ts',
     find: "return signal === 'SILENT' ? 'NONE' : signal",
     replace: "return signal === 'SILENT' || signal === 'THROTTLED' ? 'NONE' : signal",
     effect: 'a customer whose key asks for less is sent as much as before',

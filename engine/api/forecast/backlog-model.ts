@@ -6,7 +6,7 @@
 import { slotMs } from '#engine/leader/forecast/slot-counts'
 
 const slotsPerMinute = 60_000 / slotMs
-/** A slow start begins at this fraction of the full rate (dispatch/limits/token-bucket.ts). */
+/** A slow start begins at this fraction of the full rate (dispatch/scopes/token-bucket.ts). */
 const slowStartShare = 0.1
 
 /** A limit, modelled as the server of a queueing system. Times are relative to slot 0. */

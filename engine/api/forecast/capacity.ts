@@ -14,7 +14,7 @@ import {
   computeDrainRate,
   type Throughput,
 } from '#engine/leader/forecast/throughput-meter'
-import { type LimitView, type ScopeLimit, toHostScope } from '#engine/dispatch/limits/limit-view'
+import { type LimitView, type ScopeLimit, toHostScope } from '#engine/dispatch/scopes/limit-view'
 import { idOf, keyPrefix, namespaceOf, splitKey } from '#machine'
 
 export const capacityLimits = {

@@ -6,7 +6,7 @@
 import { createMetadataEvent } from '#engine/cluster/metadata/journal'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { SchedulerError } from '#engine/kernel/errors'
-import { LimitView } from '#engine/dispatch/limits/limit-view'
+import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { namespaceOf } from '#machine'
 import type { ShardContext } from '../request/context.ts'

@@ -5,7 +5,7 @@
 //       dashboards. Only a request to change a problem that is not listed drops the caches early.
 
 import type { Clock } from '#base/clock'
-import { LimitView } from '#engine/dispatch/limits/limit-view'
+import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import { keyPrefix } from '#machine'
 import type { Finding } from '#proto/findings'
 import { forecastLimits, minuteMs } from '../forecast/forecast-input.ts'

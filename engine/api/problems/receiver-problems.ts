@@ -3,7 +3,7 @@
 
 import { targetCodec } from '#engine/catalog/disabled-targets'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { receiverLimits, type ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
+import { receiverLimits, type ReceiverStats } from '#engine/dispatch/admissions/receiver-stats'
 import { joinKey, namespaceOf } from '#machine'
 import { classifyReceiver } from '../tasks/reads/receiver-list.ts'
 import { formatCount, type Problem, formatRoughDuration, joinSentences } from './problem.ts'

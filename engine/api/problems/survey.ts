@@ -5,7 +5,7 @@ import type { Overrun } from '#engine/dispatch/workers/overrun-tally'
 import type { UnreadableCount } from '#engine/dispatch/workers/unreadable-tasks'
 import type { RaftGroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
-import { joinReceivers, type ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
+import { joinReceivers, type ReceiverStats } from '#engine/dispatch/admissions/receiver-stats'
 import type { FailureSample } from '#engine/shard/stats/failure-samples'
 import type { Missed } from '#engine/shard/stats/missed-tally'
 import type {

@@ -1,6 +1,6 @@
 // Implements the methods of QueueService for concurrency keys. A key, such as a customer id, marks
 // a subset of a queue's tasks that can have its own limits, weight and pause. The shard leaders
-// enforce these settings (catalog/active-pauses.ts, dispatch/permits).
+// enforce these settings (catalog/active-pauses.ts, dispatch/limits).
 
 import {
   keyCodec,

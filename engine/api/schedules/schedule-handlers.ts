@@ -1,6 +1,6 @@
 // Binds all methods on schedules to one context, so that they share the cache of compiled times.
 
-import { LimitView } from '#engine/dispatch/limits/limit-view'
+import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import { ScheduleCache, createTimeSources } from '#engine/leader/schedules/schedule-times'
 import { forecastMethods } from '../forecast/forecast-service.ts'
 import type { ServiceContext } from '../request/context.ts'

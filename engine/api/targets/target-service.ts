@@ -1,5 +1,5 @@
 // TargetService: disables and enables webhook targets, and sets the limits of hosts. Automatic
-// disabling is in catalog/disabled-targets.ts; dispatch/permits enforces the limits.
+// disabling is in catalog/disabled-targets.ts; dispatch/limits enforces the limits.
 
 import {
   normalizeUrl,
@@ -11,7 +11,7 @@ import {
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { toHostScope } from '#engine/dispatch/limits/limit-view'
+import { toHostScope } from '#engine/dispatch/scopes/limit-view'
 import { joinKey } from '#machine'
 import { apiCodec, apiLimits, type MessageName, type MessageOutputs, namePatterns } from '#proto'
 import type { ResourceContext } from '../request/context.ts'

@@ -7,7 +7,7 @@ import { type Clock, waitAtMost } from '#base/clock'
 import { shardsSince } from '#base/feature-levels'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { buildBucketKey, type Machine } from '#machine'
-import type { LimitScope, ScopeLimit } from '../limits/limit-view.ts'
+import type { LimitScope, ScopeLimit } from '../scopes/limit-view.ts'
 
 /** A write is given up after this time, before the shard that waits for the permits gives up. */
 const writeMsMax = 2_000

@@ -10,9 +10,9 @@ import type { Clock } from '#base/clock'
 import { Heap, type HeapItem } from '#base/heap'
 import { type SuppliedScope, type Supply, supplyWholeLimits } from './supply.ts'
 import { type BucketStore, isSlow } from './bucket-store.ts'
-import type { LimitKind, LimitScope, LimitView, ScopeLimit } from '../limits/limit-view.ts'
-import type { ScopeUse } from '../limits/permit-calls.ts'
-import { idleMs, TokenBucket } from '../limits/token-bucket.ts'
+import type { LimitKind, LimitScope, LimitView, ScopeLimit } from '../scopes/limit-view.ts'
+import type { ScopeUse } from './permit-calls.ts'
+import { idleMs, TokenBucket } from '../scopes/token-bucket.ts'
 
 /**
  * A blocked scope is woken when its next token is due, but not sooner than this. At 1,000 a second,

@@ -11,8 +11,8 @@ import type { Clock } from '#base/clock'
 import { Turns } from '#engine/dispatch/lanes/turns'
 import { type Line, LineSet } from '../lines/line-set.ts'
 import type { Ledger, Waiter } from './ledger.ts'
-import { classifyScope, type LimitScope } from '../limits/limit-view.ts'
-import type { LineReport } from '../limits/permit-calls.ts'
+import { classifyScope, type LimitScope } from '../scopes/limit-view.ts'
+import type { LineReport } from './permit-calls.ts'
 import type { TokenHold } from './token-hold.ts'
 
 /**

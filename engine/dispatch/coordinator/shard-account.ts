@@ -2,7 +2,7 @@
 // that it has not fetched yet.
 
 import type { Ledger, Waiter } from './ledger.ts'
-import type { LimitScope } from '../limits/limit-view.ts'
+import type { LimitScope } from '../scopes/limit-view.ts'
 import {
   type Blocker,
   type LineReport,
@@ -11,7 +11,7 @@ import {
   type PermitReport,
   permitLimits,
   type ScopeUse,
-} from '../limits/permit-calls.ts'
+} from './permit-calls.ts'
 import type { LineOwner, PermitQueue, QueuedLine } from './permit-queue.ts'
 
 const unused: ScopeUse = { used: 0, unspent: 0 }

@@ -1,9 +1,9 @@
 // Where a ledger's tokens and slots come from. Normally it has each limit to itself. Beside old
 // peers it has only one shard's part (old-peers/allowance-client.ts).
 
-import type { LimitKind, LimitScope, ScopeLimit } from '../limits/limit-view.ts'
-import type { ScopeUse } from '../limits/permit-calls.ts'
-import type { TokenBucket } from '../limits/token-bucket.ts'
+import type { LimitKind, LimitScope, ScopeLimit } from '../scopes/limit-view.ts'
+import type { ScopeUse } from './permit-calls.ts'
+import type { TokenBucket } from '../scopes/token-bucket.ts'
 
 export interface SuppliedScope extends ScopeUse {
   readonly scope: LimitScope

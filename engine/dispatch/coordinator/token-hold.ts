@@ -8,8 +8,8 @@
 
 import type { Clock } from '#base/clock'
 import { loadLimits } from '#engine/kernel/load/load-limits'
-import type { LimitView } from '../limits/limit-view.ts'
-import type { LineReport } from '../limits/permit-calls.ts'
+import type { LimitView } from '../scopes/limit-view.ts'
+import type { LineReport } from './permit-calls.ts'
 import type { Waiter } from './ledger.ts'
 
 /** This is longer than the time between two passes of a node in a peak. */

@@ -7,8 +7,8 @@ import type { Clock } from '#base/clock'
 import { type Coordination, findHome } from '../coordinator/coordination.ts'
 import type { Ledger } from '../coordinator/ledger.ts'
 import type { SuppliedScope, Supply } from '../coordinator/supply.ts'
-import type { LimitKind, LimitScope, ScopeLimit } from '../limits/limit-view.ts'
-import { idleMs } from '../limits/token-bucket.ts'
+import type { LimitKind, LimitScope, ScopeLimit } from '../scopes/limit-view.ts'
+import { idleMs } from '../scopes/token-bucket.ts'
 import {
   type Allowance,
   type AllowanceDemand,

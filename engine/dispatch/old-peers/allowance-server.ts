@@ -4,8 +4,8 @@
 // keeps the limits, but knows nothing of the order of tasks.
 
 import type { Clock } from '#base/clock'
-import type { LimitScope, LimitView, ScopeLimit } from '../limits/limit-view.ts'
-import { idleMs, TokenBucket } from '../limits/token-bucket.ts'
+import type { LimitScope, LimitView, ScopeLimit } from '../scopes/limit-view.ts'
+import { idleMs, TokenBucket } from '../scopes/token-bucket.ts'
 
 export const allowanceLimits = {
   /** Tokens and concurrency shares are valid this long after their request. */

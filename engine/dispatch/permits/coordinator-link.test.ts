@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Blocker, permitLimits } from '../limits/permit-calls.ts'
-import { idleMs } from '../limits/token-bucket.ts'
+import { type Blocker, permitLimits } from '../coordinator/permit-calls.ts'
+import { idleMs } from '../scopes/token-bucket.ts'
 import { nameTasksOfKeys, PermitRig, queueScope, rate, slots } from './testing/permit-rig.ts'
 
 const { askMs, heartbeatMs, linesPerReportMax, retryMs, timeoutMs, unspentMax } = permitLimits

@@ -4,15 +4,15 @@
 //       and not from an earlier coordinator than the last answer.
 
 import type { Clock, Timer } from '#base/clock'
-import type { LimitScope } from '../limits/limit-view.ts'
+import type { LimitScope } from '../scopes/limit-view.ts'
 import {
   type LineReport,
   type PermitAnswer,
   type PermitReport,
   permitLimits,
-} from '../limits/permit-calls.ts'
+} from '../coordinator/permit-calls.ts'
 import type { ScopeUses } from './scope-uses.ts'
-import { idleMs } from '../limits/token-bucket.ts'
+import { idleMs } from '../scopes/token-bucket.ts'
 
 /**
  * The coordinator names the limit that blocks a line only in the answer to a report of that line,

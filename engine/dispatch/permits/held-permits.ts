@@ -7,8 +7,8 @@
 
 import { assert } from '#base/assert'
 import type { Clock } from '#base/clock'
-import type { LimitScope } from '../limits/limit-view.ts'
-import { permitLimits } from '../limits/permit-calls.ts'
+import type { LimitScope } from '../scopes/limit-view.ts'
+import { permitLimits } from '../coordinator/permit-calls.ts'
 import type { TaskLine } from '../lines/waiting-tasks.ts'
 import type { LineDemand, Link } from './line-demand.ts'
 import {

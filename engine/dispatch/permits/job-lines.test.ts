@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { permitLimits } from '../limits/permit-calls.ts'
+import { permitLimits } from '../coordinator/permit-calls.ts'
 import { nameTasksOfKeys, PermitRig, queueScope, rate, slots } from './testing/permit-rig.ts'
 
 const { askMs, offeredMs, validMs } = permitLimits

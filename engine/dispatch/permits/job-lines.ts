@@ -8,8 +8,8 @@
 //                  coordinator dismisses it, or if its last limit is removed.
 
 import { type Clock, waitAtMost } from '#base/clock'
-import type { LimitScope } from '../limits/limit-view.ts'
-import { permitLimits } from '../limits/permit-calls.ts'
+import type { LimitScope } from '../scopes/limit-view.ts'
+import { permitLimits } from '../coordinator/permit-calls.ts'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import type { HeldPermits } from './held-permits.ts'
 import type { LineDemand, LineProtocol } from './line-demand.ts'

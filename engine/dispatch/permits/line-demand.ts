@@ -2,8 +2,8 @@
 
 import type { TaskLine, WaitingTask } from '../lines/waiting-tasks.ts'
 import type { CoordinatorLink, Demand } from './coordinator-link.ts'
-import type { LimitScope, LimitView } from '../limits/limit-view.ts'
-import type { Blocker, LineReport } from '../limits/permit-calls.ts'
+import type { LimitScope, LimitView } from '../scopes/limit-view.ts'
+import type { Blocker, LineReport } from '../coordinator/permit-calls.ts'
 import type { OfferedPermit } from './permit.ts'
 import type { WaitCount } from './wait-counts.ts'
 

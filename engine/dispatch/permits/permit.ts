@@ -8,7 +8,7 @@
 // A job that is already asking gets its permit as `reserved`. A permit that is not spent yet can
 // be `returned` from any state.
 
-import type { LimitScope } from '../limits/limit-view.ts'
+import type { LimitScope } from '../scopes/limit-view.ts'
 import type { TaskLine } from '../lines/waiting-tasks.ts'
 import type { CoordinatorLink, Demand } from './coordinator-link.ts'
 

@@ -29,13 +29,13 @@ import {
   type LimitScope,
   type LimitView,
   type ScopeType,
-} from '../limits/limit-view.ts'
+} from '../scopes/limit-view.ts'
 import {
   type Blocker,
   type PermitAnswer,
   type PermitGrant,
   type PermitReport,
-} from '../limits/permit-calls.ts'
+} from '../coordinator/permit-calls.ts'
 import { ScopeUses } from './scope-uses.ts'
 import { type WaitCount, WaitCounts } from './wait-counts.ts'
 import { WebhookLines } from './webhook-lines.ts'

@@ -5,8 +5,8 @@
 
 import { assert } from '#base/assert'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
-import type { LimitScope, LimitView } from '../limits/limit-view.ts'
-import type { ScopeUse } from '../limits/permit-calls.ts'
+import type { LimitScope, LimitView } from '../scopes/limit-view.ts'
+import type { ScopeUse } from '../coordinator/permit-calls.ts'
 
 const unused: ScopeUse = { used: 0, unspent: 0 }
 

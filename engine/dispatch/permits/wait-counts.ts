@@ -1,8 +1,8 @@
 // Counts the tasks that limits hold back in one shard, by queue and by reason. Metrics and the list
 // of problems ask for these counts every few seconds, so an answer must not visit each waiting key.
 
-import { classifyScope, type LimitKind, type ScopeType } from '../limits/limit-view.ts'
-import type { Blocker } from '../limits/permit-calls.ts'
+import { classifyScope, type LimitKind, type ScopeType } from '../scopes/limit-view.ts'
+import type { Blocker } from '../coordinator/permit-calls.ts'
 
 export interface WaitCount {
   readonly type: ScopeType

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { waitListKey } from '#engine/dispatch/lanes/wait-list'
-import { permitLimits } from '../limits/permit-calls.ts'
+import { permitLimits } from '../coordinator/permit-calls.ts'
 import { PermitRig, queueScope, rate, shardMs, slots } from './testing/permit-rig.ts'
 
 const { validMs } = permitLimits

@@ -4,7 +4,7 @@
 
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { waitListKey } from '#engine/dispatch/lanes/wait-list'
-import type { LimitScope } from '../limits/limit-view.ts'
+import type { LimitScope } from '../scopes/limit-view.ts'
 import type { TaskLine, WaitingTasks } from '../lines/waiting-tasks.ts'
 import type { HeldPermits } from './held-permits.ts'
 import type { LineDemand, LineProtocol } from './line-demand.ts'

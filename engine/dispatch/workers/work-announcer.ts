@@ -5,7 +5,7 @@
 import { alignWait, type Timer } from '#base/clock'
 import { joinKey } from '#machine'
 import { isOldPoll } from '../old-peers/old-gateways.ts'
-import type { ShardLimits } from '../permits/shard-limits.ts'
+import type { ShardLimits } from '../limits/shard-limits.ts'
 import { findStopReason } from './stop-reasons.ts'
 import {
   type Announcement,

@@ -6,7 +6,7 @@ import { type QueueRates, rateLimits } from '#engine/shard/queue-rates'
 import type { SettledReport } from '#engine/shard/stats/settled-letters'
 import { isWaitList, parseWorkerWaitLists } from '#engine/dispatch/lanes/wait-list'
 import { countedStates, joinKey, type TaskState } from '#machine'
-import { type HostDelay, mergeHostDelays } from '#engine/dispatch/hosts/host-delays'
+import { type HostDelay, mergeHostDelays } from '#engine/dispatch/admissions/host-delays'
 import { type BlockReason, toBlockReason, toLimitReason, type WaitSources } from './wait-reason.ts'
 
 export interface QueueStatsQuery {

@@ -25,7 +25,7 @@ import {
   parseOccurrenceKey,
   siblingKey,
 } from '#machine'
-import type { ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
+import type { ReceiverStats } from '#engine/dispatch/admissions/receiver-stats'
 import { FailureSamples, type QueueSamples } from '#engine/shard/stats/failure-samples'
 import { type Missed, MissedTally } from '#engine/shard/stats/missed-tally'
 import { SettledLetters, type SettledReport } from '#engine/shard/stats/settled-letters'

@@ -9,11 +9,11 @@ import { hostOfTask } from '#engine/shard/task-host'
 import { isWaitList, parseWaitList } from '#engine/dispatch/lanes/wait-list'
 import { joinKey, qualifyQueue, type TaskRecord, type VisibleTaskState } from '#machine'
 import type { MessageOutputs } from '#proto'
-import type { HostDelay } from '#engine/dispatch/hosts/host-delays'
-import { classifyScope } from '#engine/dispatch/limits/limit-view'
+import type { HostDelay } from '#engine/dispatch/admissions/host-delays'
+import { classifyScope } from '#engine/dispatch/scopes/limit-view'
 import type { LimitWait } from '#engine/dispatch/permits/permits'
 import type { WaitCount } from '#engine/dispatch/permits/wait-counts'
-import type { ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
+import type { ReceiverStats } from '#engine/dispatch/admissions/receiver-stats'
 
 type Unprefixed<Name> = Name extends `BLOCK_REASON_${infer Reason}` ? Reason : never
 type ApiReason = Unprefixed<MessageOutputs['Task']['blockedBy'][number]>

@@ -7,7 +7,7 @@
 //       sooner if their attempt timeout demands it.
 
 import type { Clock } from '#base/clock'
-import type { LimitScope, LimitView } from '#engine/dispatch/limits/limit-view'
+import type { LimitScope, LimitView } from '#engine/dispatch/scopes/limit-view'
 import { wouldEndIfReleased } from '#engine/dispatch/executors/work-stealing'
 import type { TaskRecord } from '#machine'
 

@@ -11,7 +11,7 @@ import {
   emptyReceiverStats,
   receiverLimits,
   type ReceiverStats,
-} from '#engine/dispatch/hosts/receiver-stats'
+} from '#engine/dispatch/admissions/receiver-stats'
 import { keyPrefix } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { Methods } from '#engine/api/request/methods'

@@ -8,7 +8,7 @@ import { isPaused } from '#engine/catalog/queue-record'
 import type { ConnectionUse } from '#engine/delivery/host-connections'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import type { HostDelay } from '#engine/dispatch/hosts/host-delays'
+import type { HostDelay } from '#engine/dispatch/admissions/host-delays'
 import {
   type BlockReason,
   hostReasons,

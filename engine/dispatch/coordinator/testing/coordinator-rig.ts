@@ -3,8 +3,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { LimitScope, ScopeLimit } from '#engine/dispatch/limits/limit-view'
-import type { LineReport, PermitAnswer, PermitReport } from '#engine/dispatch/limits/permit-calls'
+import type { LimitScope, ScopeLimit } from '#engine/dispatch/scopes/limit-view'
+import type { LineReport, PermitAnswer, PermitReport } from '../permit-calls.ts'
 import { Coordinator } from '../coordinator.ts'
 
 type Changes = Partial<PermitReport>

@@ -3,7 +3,7 @@
 // what is true.
 
 import type { Clock } from '#base/clock'
-import type { LimitScope } from '#engine/dispatch/limits/limit-view'
+import type { LimitScope } from '#engine/dispatch/scopes/limit-view'
 import type {
   Blocker,
   LineReport,
@@ -11,7 +11,7 @@ import type {
   PermitGrant,
   PermitReport,
   ScopeUse,
-} from '#engine/dispatch/limits/permit-calls'
+} from '#engine/dispatch/coordinator/permit-calls'
 
 export class ScriptedCoordinator {
   readonly reports: PermitReport[] = []

@@ -19,9 +19,9 @@ import {
   type TaskRecord,
   TimingWheel,
 } from '#machine'
-import type { ResourceQueues } from '../hosts/resource-queues.ts'
-import type { TimeSlice } from '../pass/time-slice.ts'
-import { itemBytes, type LeaderContext, type WorkPlan } from '../pass/work-plan.ts'
+import type { ResourceQueues } from './admissions/breaker-queues.ts'
+import type { TimeSlice } from './pass/time-slice.ts'
+import { itemBytes, type LeaderContext, type WorkPlan } from './pass/work-plan.ts'
 
 /** The maximum number of tasks that one log entry ends. */
 export const endsPerEntryMax = 256

@@ -40,7 +40,7 @@ import {
 import { HeldAdmissions, type RunningAttempts } from './held-admissions.ts'
 import { HostLanes, type HostTurns } from './host-lanes.ts'
 import { HostReports } from './host-reports.ts'
-import { HostWaitLists } from './host-wait-lists.ts'
+import { HostWaitLists } from './breaker-wait-lists.ts'
 import type { Contender } from '../slots/lane-turns.ts'
 import { ReceiverTracker } from './receiver-stats.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'

@@ -6,9 +6,9 @@
 
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { TaskRecord } from '#machine'
-import type { AnsweredTasks } from '../permits/asking-tasks.ts'
-import { nameWaitList, type ShardLimits } from '../permits/shard-limits.ts'
-import type { ResourceQueues } from './resource-queues.ts'
+import type { AnsweredTasks } from '../limits/asking-tasks.ts'
+import { nameWaitList, type ShardLimits } from '../limits/shard-limits.ts'
+import type { ResourceQueues } from './breaker-queues.ts'
 
 interface Shard {
   readonly due: DueTasks

@@ -13,11 +13,11 @@ import { type AllowanceCall, coordinateByAllowances } from '../old-peers/allowan
 import { AllowanceServer } from '../old-peers/allowance-server.ts'
 import type { BucketStore } from '../coordinator/bucket-store.ts'
 import { Coordinator, type CoordinatorOptions, refusal } from '../coordinator/coordinator.ts'
-import { classifyScope, type LimitScope, type LimitView } from '../limits/limit-view.ts'
-import { type PermitAnswer, type PermitReport, permitLimits } from '../limits/permit-calls.ts'
+import { classifyScope, type LimitScope, type LimitView } from '../scopes/limit-view.ts'
+import { type PermitAnswer, type PermitReport, permitLimits } from '../coordinator/permit-calls.ts'
 import { Overflow } from '../memory/overflow.ts'
 import { AskPacer } from './ask-pacer.ts'
-import { Permits, type PermitsOptions } from './permits.ts'
+import { Permits, type PermitsOptions } from '../permits/permits.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
 
 /** The calls that shards make to each other for their limits. */

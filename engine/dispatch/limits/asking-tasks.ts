@@ -8,7 +8,7 @@
 import { SlotMap } from '#base/slot-map'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { TaskRecord } from '#machine'
-import type { LimitScope } from '../limits/limit-view.ts'
+import type { LimitScope } from '../scopes/limit-view.ts'
 import { isAwaited } from '../pass/awaited-tasks.ts'
 import type { ShardLimits } from './shard-limits.ts'
 

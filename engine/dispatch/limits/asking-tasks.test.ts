@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { permitLimits } from '../limits/permit-calls.ts'
-import { PermitRig, queueScope, rate, shardMs, slots } from './testing/permit-rig.ts'
+import { permitLimits } from '../coordinator/permit-calls.ts'
+import { PermitRig, queueScope, rate, shardMs, slots } from '../permits/testing/permit-rig.ts'
 
 const { askMs, validMs } = permitLimits
 

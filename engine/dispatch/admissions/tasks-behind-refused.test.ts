@@ -9,7 +9,7 @@ import { listIds, type WebhookFields } from '#engine/testing/memory-shard'
 import { createSoloLimits } from '#engine/testing/solo-limits'
 import { plainDefinition } from '#machine'
 import { apiCodec } from '#proto'
-import { takeBlockedFollowers } from './blocked-followers.ts'
+import { takeBlockedFollowers } from './tasks-behind-refused.ts'
 import { HostNode } from './testing/host-node.ts'
 
 const limited: WebhookFields = {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { circuitLimits } from '#engine/delivery/circuit'
 import { hostLimits } from '#engine/delivery/circuit-breaker'
-import { hostMovesPerPassMax } from './resource-queues.ts'
+import { hostMovesPerPassMax } from './breaker-queues.ts'
 import { connectionCount, HostNode, type HostShard } from './testing/host-node.ts'
 
 const toApp = (path = '') => ({ url: `https://app/${path}` })

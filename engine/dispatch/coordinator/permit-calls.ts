@@ -7,7 +7,7 @@
 // the coordinator has something to hand out, it asks the shard for a report.
 
 import type { Head } from '#engine/dispatch/lanes/turns'
-import type { LimitKind, LimitScope } from './limit-view.ts'
+import type { LimitKind, LimitScope } from '../scopes/limit-view.ts'
 
 export const permitLimits = {
   /** A shard with waiting or running tasks reports at least this often. */
@@ -30,7 +30,7 @@ export const permitLimits = {
   askMs: 500,
 } as const
 
-/** A shard's request for `count` permits for one line of tasks (waiting/line-set.ts). */
+/** A shard's request for `count` permits for one line of tasks (lines/line-set.ts). */
 export interface LineReport extends Omit<Head, 'clockMs' | 'turnMs'> {
   readonly id: number
   /** The queue and, if the tasks are for workers, their handler. */

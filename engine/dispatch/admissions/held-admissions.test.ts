@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { routeLimits } from '#engine/delivery/suspect-routes'
 import { plainDefinition } from '#machine'
-import { concurrencyKeys } from './resource-queues.ts'
+import { concurrencyKeys } from './breaker-queues.ts'
 import { connectionCount, HostNode } from './testing/host-node.ts'
 
 const executing = { isExecuting: () => true }

@@ -7,7 +7,7 @@
 
 import { waitListKey, type WaitListType } from '#engine/dispatch/lanes/wait-list'
 import type { TaskRecord } from '#machine'
-import type { StartCondition } from '../pass/start-conditions.ts'
+import type { StartCondition } from './start-conditions.ts'
 
 /**
  * The longest wait, even if the backup location is unreachable. It equals the maximum lag that

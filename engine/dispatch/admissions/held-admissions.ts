@@ -1,5 +1,5 @@
 // The admissions that a shard has got from the circuit breakers of hosts, or from those of
-// concurrency keys (resource-queues.ts). A task holds its admission from the planning of its grant
+// concurrency keys (breaker-queues.ts). A task holds its admission from the planning of its grant
 // until it succeeds or its lease ends. The breaker then learns how the attempt went.
 //   LIMIT-12. An attempt that its receiver has accepted for asynchronous processing no longer
 //       counts against the host.

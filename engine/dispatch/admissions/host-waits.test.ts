@@ -16,7 +16,7 @@ import { buildSoloLeader } from '#engine/testing/solo-leader'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { ExecutorSession } from '../executors/executor-session.ts'
 import type { LeaderScheduler } from '#engine/leader/leader-scheduler'
-import { concurrencyKeys, hostMovesPerPassMax, ResourceQueues } from './resource-queues.ts'
+import { concurrencyKeys, hostMovesPerPassMax, ResourceQueues } from './breaker-queues.ts'
 
 const concurrency = 64
 const perHostMax = 4

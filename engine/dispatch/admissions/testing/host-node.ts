@@ -4,7 +4,7 @@
 import { CircuitBreakers, type HostPool } from '#engine/delivery/circuit-breaker'
 import { MemoryShard, TestTime } from '#engine/testing/memory-shard'
 import type { HostTurns } from '../host-lanes.ts'
-import { ResourceQueues } from '../resource-queues.ts'
+import { ResourceQueues } from '../breaker-queues.ts'
 
 export const connectionCount = 4
 
