@@ -6,6 +6,8 @@ import type { Slots } from '#engine/kernel/load/dispatch-window'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { ExecutorSession } from './executors/executor-session.ts'
 import type { NodeHandshakes } from './admissions/handshake-waits.ts'
+import type { WaitingTasks } from './lines/waiting-tasks.ts'
+import type { Overflow } from './memory/overflow.ts'
 import type { LaneTurns } from './slots/lane-turns.ts'
 import type { ShardArchive } from './pass/archive-wait.ts'
 import type { ShardLimits } from './limits/shard-limits.ts'
@@ -27,6 +29,10 @@ export interface DispatchOptions {
   readonly stealing: WorkStealingSource
   /** The pauses in force. */
   readonly pauses: Pick<ActivePauses, 'pausedScopeOf' | 'isPaused' | 'nextEndMs' | 'stopsSchedules'>
+  /** The lines of the tasks that wait for a worker or a permit. */
+  readonly waiting: WaitingTasks
+  /** Holds back the tasks for whose lines the node has no memory. */
+  readonly overflow: Overflow
   /** Rate and concurrency limits. */
   readonly limits: ShardLimits
   /** The hosts' connection limits and circuit breakers. */

@@ -70,7 +70,7 @@ export class ReadySorter {
     const appliedIndex = (): number => due().machine.appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
     this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
-    this.#overflow = limits.overflow
+    this.#overflow = options.overflow
     this.#conditions = new StartConditions([
       pauseCondition(pauses),
       this.#archiveWait,

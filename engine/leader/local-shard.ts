@@ -12,6 +12,8 @@ import { readTaskViews } from '#engine/shard/task-view'
 import { TaskWaits } from '#engine/shard/task-waits'
 import { readTaskOrBufferedRun, type RecordReader } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
+import type { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
+import type { Overflow } from '#engine/dispatch/memory/overflow'
 import type { ShardLimits } from '#engine/dispatch/limits/shard-limits'
 import type { Proposer } from './proposer.ts'
 import {
@@ -58,6 +60,8 @@ const noReasons: WaitSources = {
 interface LocalShardOptions extends ShardQueriesOptions {
   readonly proposer: Proposer
   readonly limiter?: ShardLimits
+  readonly waiting?: WaitingTasks
+  readonly overflow?: Overflow
   readonly stealing?: WorkStealingSource
   /** Explains why tasks wait. By default the reasons are unknown. */
   readonly reasons?: WaitSources
@@ -90,13 +94,13 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     replica.listen({ touched: (touched) => this.waits.touched(touched) })
   }
 
-  get overflow(): ShardLimits['overflow'] | undefined {
-    return this.options.limiter?.overflow
+  get overflow(): Overflow | undefined {
+    return this.options.overflow
   }
 
   /** The lines that this replica has formed as a leader. */
-  get waiting(): ShardLimits['waiting'] | undefined {
-    return this.options.limiter?.waiting
+  get waiting(): WaitingTasks | undefined {
+    return this.options.waiting
   }
 
   /** Proposes the commands, and waits until they are committed and applied on this replica. */

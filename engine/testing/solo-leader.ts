@@ -39,7 +39,10 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     monotonicMs: () => clock.monotonicMs(),
     onRoom: () => {},
   })
+  const { waiting, overflow } = limits
   return new LeaderScheduler({
+    waiting,
+    overflow,
     pauses,
     limits,
     clocks: new ClockQuorum(soloNode, clock),
@@ -48,7 +51,7 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     currentSession: () => own.session.sessionId,
     schedules: new ScheduleCache(plainSources),
     allowsOwedRuns: () => true,
-    work: own.work ?? new WorkerMatcher({ ...context, pauses, limits, random: () => 0 }),
+    work: own.work ?? new WorkerMatcher({ ...context, pauses, waiting, limits, random: () => 0 }),
     stealing: new WorkStealingSource({ ...context, isFull: () => false }),
     hosts: new ResourceQueues(createQueueOptions()),
     keys: new ResourceQueues({ ...createQueueOptions(), of: concurrencyKeys }),

@@ -2,6 +2,8 @@
 
 import type { Clock } from '#base/clock'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
+import { Overflow } from '#engine/dispatch/memory/overflow'
 import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { PermitReport } from '#engine/dispatch/coordinator/permit-calls'
 import { ShardLimits } from '#engine/dispatch/limits/shard-limits'
@@ -13,15 +15,21 @@ export function createSoloLimits(
   { clock, replica }: { readonly clock: Clock; readonly replica: Pick<ShardReplica, 'due'> },
   { table }: SoloTable = new SoloTable(),
 ): ShardLimits {
+  const view = new LimitView({ table: () => table })
+  const due = (): ShardReplica['due'] => replica.due
+  const agingMsOf = (): number => 60_000
+  const waiting = new WaitingTasks({ due, agingMsOf, weightOf: view.weightOf.bind(view) })
   const limits: ShardLimits = new ShardLimits({
     shard: soloRaftGroup,
     shardCount: () => 1,
-    view: new LimitView({ table: () => table }),
+    view,
     isViewCurrent: () => true,
     allowsPermits: () => true,
-    agingMsOf: () => 60_000,
+    agingMsOf,
     clock,
-    due: () => replica.due,
+    due,
+    waiting,
+    overflow: new Overflow(due, waiting, () => {}),
     requestPass: () => {},
     call: async (shard, name, request) =>
       (name === 'permits'

@@ -36,6 +36,7 @@ export async function startSoloMatcher(
   const requestPass = (): void => void setImmediate(() => scheduler.runPass())
   const limits = createSoloLimits(shard)
   const matcher = new WorkerMatcher({
+    waiting: limits.waiting,
     handle,
     machine,
     due: () => replica.due,

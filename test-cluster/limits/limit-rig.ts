@@ -6,6 +6,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
+import { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
+import { Overflow } from '#engine/dispatch/memory/overflow'
 import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { ResourceTable } from '#engine/catalog/resource-table'
 import { anyDefinition } from '#engine/machine/testing/plain-definition'
@@ -141,15 +143,21 @@ class RigShard {
       machine: () => this.machine,
       proposer: { propose: this.#propose },
     })
+    const view = new LimitView({ table: () => table })
+    const due = (): DueTasks => this.due
+    const agingMsOf = (): number => 60_000
+    const waiting = new WaitingTasks({ due, agingMsOf, weightOf: view.weightOf.bind(view) })
     this.limits = new ShardLimits({
       shard: id as RaftGroupId,
       shardCount: () => shardCount,
-      view: new LimitView({ table: () => table }),
+      view,
       isViewCurrent: () => true,
       allowsPermits: () => this.allowsPermits,
-      agingMsOf: () => 60_000,
+      agingMsOf,
       clock: this.clock,
-      due: () => this.due,
+      due,
+      waiting,
+      overflow: new Overflow(due, waiting, () => this.requestPass()),
       requestPass: () => this.requestPass(),
       call: this.#call,
       buckets: this.buckets,

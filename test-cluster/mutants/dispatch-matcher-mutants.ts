@@ -47,7 +47,7 @@ export const dispatchMatcherMutants: readonly Mutant[] = [
     id: 'withdrawn-job-replaced',
     rule: 'TURN-4',
     file: picker,
-    find: 'task.dueMs > offeredMs && limits.waiting.wasWithdrawn(offeredMs)',
+    find: 'task.dueMs > offeredMs && waiting.wasWithdrawn(offeredMs)',
     replace: 'false',
     effect: "after a cancel, a new job passes the other shards' older ones",
   },

@@ -8,14 +8,14 @@ import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { isTooLateToStart, qualifyQueue, siblingKey, type TaskRecord } from '#machine'
 import { coordinateByNamespace, type Coordination } from '../coordinator/coordination.ts'
-import { type WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
+import type { WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import { type AllowanceCall, coordinateByAllowances } from '../old-peers/allowance-client.ts'
 import { AllowanceServer } from '../old-peers/allowance-server.ts'
 import type { BucketStore } from '../coordinator/bucket-store.ts'
 import { Coordinator, type CoordinatorOptions, refusal } from '../coordinator/coordinator.ts'
 import { classifyScope, type LimitScope, type LimitView } from '../scopes/limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from '../coordinator/permit-calls.ts'
-import { Overflow } from '../memory/overflow.ts'
+import type { Overflow } from '../memory/overflow.ts'
 import { AskPacer } from './ask-pacer.ts'
 import { Permits, type PermitsOptions } from '../permits/permits.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
@@ -39,6 +39,9 @@ export interface ShardLimitsOptions {
   readonly agingMsOf: (namespace: string, queue: string) => number
   readonly clock: Clock
   readonly due: () => DueTasks
+  /** The shard's lines, where limited tasks wait for permits. Jobs wait for workers there too. */
+  readonly waiting: WaitingTasks
+  readonly overflow: Overflow
   /** Runs the leader scheduler soon. */
   readonly requestPass: () => void
   readonly buckets?: BucketStore
@@ -83,12 +86,11 @@ export class ShardLimits {
   #firstSequence = 0
 
   constructor(options: ShardLimitsOptions) {
-    const { view, due, agingMsOf } = options
     this.#options = options
-    this.view = view
+    this.view = options.view
     this.askPacer = new AskPacer(options.clock)
-    this.waiting = new WaitingTasks({ due, agingMsOf, weightOf: view.weightOf.bind(view) })
-    this.overflow = new Overflow(due, this.waiting, options.requestPass)
+    this.waiting = options.waiting
+    this.overflow = options.overflow
     this.waiting.listen((line) => this.permits?.noteChange(line))
   }
 

@@ -9,7 +9,7 @@ import type { ShardLimits } from '../limits/shard-limits.ts'
 import type { MissedStarts } from './missed-starts.ts'
 import { unreadableLimits, type UnreadableTasks } from './unreadable-tasks.ts'
 import type { LineHead, LineSet } from '../lines/line-set.ts'
-import type { TaskLine, WaitingTask } from '../lines/waiting-tasks.ts'
+import type { TaskLine, WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import { type Interest, tasksPerLeaseMax, type WorkOrder, type WorkPick } from './work-calls.ts'
 import { itemBytes } from '../pass/work-plan.ts'
 
@@ -19,7 +19,8 @@ const looksMax = 1_000
 export interface TaskPickerOptions {
   readonly due: DueTasks
   readonly rows?: RecordLoader | undefined
-  readonly limits: Pick<ShardLimits, 'waiting' | 'permits'>
+  readonly waiting: WaitingTasks
+  readonly limits: Pick<ShardLimits, 'permits'>
   readonly pauses: Pick<ActivePauses, 'pausedScopeOf'>
   readonly starts: Pick<MissedStarts, 'note'>
   readonly unreadable: UnreadableTasks
@@ -53,12 +54,12 @@ export class TaskPicker {
     const picks = order.picks ?? Array.from({ length: order.count }, () => undefined)
     const tasks = picks.flatMap((pick) => this.#reserveOne(order, pick) ?? [])
     if (this.#kept.length > 0) this.passedOver.push(order.sessionId)
-    for (const task of this.#kept.splice(0)) this.#options.limits.waiting.putBack(task)
+    for (const task of this.#kept.splice(0)) this.#options.waiting.putBack(task)
     return tasks
   }
 
   #reserveOne(order: WorkOrder, pick: WorkPick | undefined): WaitingTask | undefined {
-    const { due, limits, pauses, unreadable, asOfMs } = this.#options
+    const { due, waiting, limits, pauses, unreadable, asOfMs } = this.#options
     for (; !this.isCut; this.#lookCount += 1) {
       const head = pick
         ? this.#findHead(order, pick)
@@ -75,7 +76,7 @@ export class TaskPicker {
       if (record === undefined ? !isOnDisk : isTooLateToStart(record, asOfMs, due.machine.level)) {
         // The task stays on its wait list until MissedStarts ends it.
         if (record !== undefined) this.#options.starts.note(record)
-        limits.waiting.remove(task.id)
+        waiting.remove(task.id)
         continue
       }
       // A pause would also be found before the grant, but then each line would cost one order.
@@ -87,9 +88,9 @@ export class TaskPicker {
       // A gateway hears of a cancel up to 100 ms late. This shard's next task may be far newer than
       // those of other shards, so the pick stays empty, and the gateway compares the offers again.
       const offeredMs = pick?.dueMs ?? Infinity
-      if (task.dueMs > offeredMs && limits.waiting.wasWithdrawn(offeredMs)) return undefined
+      if (task.dueMs > offeredMs && waiting.wasWithdrawn(offeredMs)) return undefined
       if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined
-      limits.waiting.reserve(task, head?.line)
+      waiting.reserve(task, head?.line)
       const mayPass = this.#kept.length < unreadableLimits.passedOverMax
       if (mayPass && record && unreadable.isKeptFrom(order.version, record, asOfMs)) {
         this.#kept.push(task)
@@ -112,7 +113,7 @@ export class TaskPicker {
 
   #findLineSets(interests: readonly Interest[]): LineSet<TaskLine>[] {
     return interests.flatMap(({ namespace, queue, handlers }) =>
-      this.#options.limits.waiting.findLineSets(joinKey(namespace, queue), handlers),
+      this.#options.waiting.findLineSets(joinKey(namespace, queue), handlers),
     )
   }
 }

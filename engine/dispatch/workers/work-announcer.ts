@@ -4,6 +4,7 @@
 
 import { alignWait, type Timer } from '#base/clock'
 import { joinKey } from '#machine'
+import type { WaitingTasks } from '../lines/waiting-tasks.ts'
 import { isOldPoll } from '../old-peers/old-gateways.ts'
 import type { ShardLimits } from '../limits/shard-limits.ts'
 import { findStopReason } from './stop-reasons.ts'
@@ -52,7 +53,8 @@ interface PolledOrder extends Pick<WorkOrder, 'sessionId' | 'nodeId'> {
 }
 
 export interface WorkAnnouncerOptions extends Pick<LeaderContext, 'machine' | 'clock'> {
-  readonly limits: Pick<ShardLimits, 'waiting' | 'view'>
+  readonly waiting: WaitingTasks
+  readonly limits: Pick<ShardLimits, 'view'>
 }
 
 export class WorkAnnouncer {
@@ -72,7 +74,7 @@ export class WorkAnnouncer {
 
   constructor(options: WorkAnnouncerOptions) {
     this.#options = options
-    options.limits.waiting.listen(({ queue, countInSet }, offeredChange) => {
+    options.waiting.listen(({ queue, countInSet }, offeredChange) => {
       if (offeredChange === 0 && countInSet === 0) return
       const changes = this.#noteChange(queue)
       if (offeredChange > 0 && !this.isPassingOver) changes.arrivedAt = changes.changedAt
@@ -132,11 +134,11 @@ export class WorkAnnouncer {
 
   /** Returns one offer for each priority and fairness key, whatever the tasks' handlers are. */
   listOffers({ namespace, queue, handlers }: Interest): Offer[] {
-    const { limits, machine } = this.#options
+    const { waiting, limits, machine } = this.#options
     const offers = new Map<string, Offer>()
     // An order may get the first task of any handler, so it must have room for the largest.
     const bytesByPriority: number[] = []
-    for (const lineSet of limits.waiting.findLineSets(joinKey(namespace, queue), handlers)) {
+    for (const lineSet of waiting.findLineSets(joinKey(namespace, queue), handlers)) {
       for (const { line, ...head } of lineSet.listHeads(machine().clockMs)) {
         const name = head.turnMs === undefined ? `${head.priority} ${head.key}` : `${head.priority}`
         const other = offers.get(name)

@@ -22,7 +22,7 @@ import { MissedStarts } from './missed-starts.ts'
 import { TaskPicker } from './task-picker.ts'
 import { OverrunTally } from './overrun-tally.ts'
 import { UnreadableTasks } from './unreadable-tasks.ts'
-import type { TaskLine, WaitingTask } from '../lines/waiting-tasks.ts'
+import type { TaskLine, WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
 import { WorkAnnouncer } from './work-announcer.ts'
 import {
   type AwaitWorkAnswer,
@@ -59,6 +59,8 @@ export const workLimits = {
 
 export interface WorkerMatcherOptions extends LeaderContext {
   readonly pauses: Pick<ActivePauses, 'pausedScopeOf' | 'isPaused'>
+  /** The lines in which jobs wait for workers, whether or not they have limits. */
+  readonly waiting: WaitingTasks
   readonly limits: ShardLimits
   readonly rows?: () => RowCache
   /**
@@ -160,7 +162,7 @@ export class WorkerMatcher {
     const { queue, priority, extra } = task.definition
     const list = { queue: siblingKey(task.key, queue), handler: extra?.handler ?? '', priority }
     this.starts.note(task)
-    this.options.limits.waiting.park(task, waitListKey({ type: 'work', ...list }))
+    this.options.waiting.park(task, waitListKey({ type: 'work', ...list }))
   }
 
   /** Notifies gateways that these sessions have lost leases. */
@@ -182,13 +184,13 @@ export class WorkerMatcher {
   // ---- called by gateways
 
   async lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
-    const { machine, due, limits, pauses } = this.options
-    const { announcer, unreadable, chooseHead } = this
+    const { machine, due, waiting, limits, pauses } = this.options
+    const { announcer, unreadable, chooseHead, starts } = this
     const { orders, interests = [] } = request
     if (this.asOfMs === 0 || orders.some(isOldOrder))
       await this.enqueue(this.passWaiters, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-    const parts = { due: due(), limits, pauses, unreadable, chooseHead, starts: this.starts }
+    const parts = { due: due(), waiting, limits, pauses, unreadable, chooseHead, starts }
     const rows = this.options.rows?.()
     const picker = new TaskPicker({ ...parts, rows, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
@@ -274,8 +276,8 @@ export class WorkerMatcher {
   }
 
   private putBack(task: WaitingTask): void {
-    const { permits, waiting } = this.options.limits
-    permits?.held.release(task.key)
+    const { waiting, limits } = this.options
+    limits.permits?.held.release(task.key)
     waiting.putBack(task)
   }
 
@@ -325,7 +327,7 @@ export class WorkerMatcher {
   /** Takes a reserved task for its lease, unless it has changed or is held back by now. */
   private admit(reserved: WaitingTask, asOfMs: number): TaskRecord | undefined {
     const { key, line } = reserved
-    const { waiting, permits } = this.options.limits
+    const { waiting, limits } = this.options
     const machine = this.options.machine()
     const due = this.options.due()
     const task = waiting.find(key) === reserved ? due.takeTask(key, asOfMs) : undefined
@@ -339,7 +341,7 @@ export class WorkerMatcher {
         this.parkLine(line, waitList, asOfMs)
       }
     }
-    permits?.held.release(key)
+    limits.permits?.held.release(key)
     return undefined
   }
 

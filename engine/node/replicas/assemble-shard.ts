@@ -7,6 +7,8 @@ import type { ActivePauses } from '#engine/catalog/active-pauses'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
 import type { NodeHistory } from '#engine/shard/history/node-history'
+import { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
+import { Overflow } from '#engine/dispatch/memory/overflow'
 import type { LaneTurns } from '#engine/dispatch/slots/lane-turns'
 import { LeaderScheduler } from '#engine/leader/leader-scheduler'
 import { LocalShard } from '#engine/leader/local-shard'
@@ -84,9 +86,11 @@ export function assembleShard(
   })
   const proposer = createProposer(shared, handle, replica)
   const session = shared.executing.sessionWith(raftGroup)
-  const limits = shared.limits.createShardLimits(raftGroup, replica, proposer, requestPass)
+  const { waiting, overflow } = createLines(shared, replica, requestPass)
+  const parts = { waiting, overflow, requestPass }
+  const limits = shared.limits.createShardLimits(raftGroup, replica, proposer, parts)
   const { hosts, keys } = shared.limits.createResourceQueues(raftGroup)
-  const sources = createWorkSources(shared, handle, replica, { requestPass, wakeAt, limits, keys })
+  const sources = createWorkSources(shared, handle, replica, { ...parts, wakeAt, limits, keys })
   const scheduler = new LeaderScheduler({
     ...sources,
     handle,
@@ -100,6 +104,8 @@ export function assembleShard(
     scheduleSteps: dispatch.scheduleWindow.createSlots(),
     currentSession: (peer) => node.peers.sessionOf(peer),
     pauses: shared.pauses,
+    waiting,
+    overflow,
     limits,
     hosts,
     keys,
@@ -130,6 +136,8 @@ export function assembleShard(
     ...sources,
     limits: shared.limits.view,
     limiter: limits,
+    waiting,
+    overflow,
     timeSources: createTimeSources(() => shared.queues, node.environment.random),
     producerWait: dispatch.producerWait,
     onCreations: (count) => dispatch.noteCreations(count),
@@ -153,6 +161,17 @@ function createRaftCore(shared: SharedParts, self: RunningMember['id'], restored
     { ...shared.node.raftConfig, self, seed, announcesCommits: false },
     restored,
   )
+}
+
+/** Creates the lines in which a leader's tasks wait for workers and permits. */
+function createLines(
+  { limits: { view }, agingMsOf }: SharedParts,
+  replica: ShardReplica,
+  requestPass: () => void,
+): { readonly waiting: WaitingTasks; readonly overflow: Overflow } {
+  const due = (): ShardReplica['due'] => replica.due
+  const waiting = new WaitingTasks({ due, agingMsOf, weightOf: view.weightOf.bind(view) })
+  return { waiting, overflow: new Overflow(due, waiting, requestPass) }
 }
 
 function listenTo(
@@ -198,7 +217,7 @@ function createWorkSources(
   shared: SharedParts,
   handle: RaftGroupHandle,
   replica: ShardReplica,
-  of: Pick<WorkerMatcherOptions, 'requestPass' | 'wakeAt' | 'limits' | 'keys'>,
+  of: Pick<WorkerMatcherOptions, 'requestPass' | 'wakeAt' | 'waiting' | 'limits' | 'keys'>,
 ): { readonly work: WorkerMatcher; readonly stealing: WorkStealingSource } {
   const { clock } = shared.node
   const context = { handle, clock, machine: () => replica.machine, due: () => replica.due, ...of }

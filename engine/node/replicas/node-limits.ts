@@ -10,7 +10,7 @@ import type { NodeHandshakes } from '#engine/dispatch/admissions/handshake-waits
 import type { LaneTurns } from '#engine/dispatch/slots/lane-turns'
 import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { Silence } from '#engine/dispatch/permits/coordinator-link'
-import { ShardLimits } from '#engine/dispatch/limits/shard-limits'
+import { ShardLimits, type ShardLimitsOptions } from '#engine/dispatch/limits/shard-limits'
 import { concurrencyKeys, ResourceQueues } from '#engine/dispatch/admissions/breaker-queues'
 import type { WaitSources } from '#engine/leader/reports/wait-reason'
 import type { ShardReplica } from '#engine/shard/replica'
@@ -78,11 +78,12 @@ export class NodeLimits {
     raftGroup: RaftGroupId,
     replica: ShardReplica,
     proposer: Proposer,
-    requestPass: () => void,
+    parts: Pick<ShardLimitsOptions, 'waiting' | 'overflow' | 'requestPass'>,
   ): ShardLimits {
     const options = this.#options
     const { clock } = options
     return new ShardLimits({
+      ...parts,
       shard: raftGroup,
       shardCount: () => options.topology.shards,
       view: this.view,
@@ -97,7 +98,6 @@ export class NodeLimits {
         proposer,
       }),
       silences: this.#silences,
-      requestPass,
       onGiveUp: (shard) =>
         options.warn('a shard is silent, so its attempts no longer count towards limits', {
           shard,

@@ -12,7 +12,8 @@ import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { PermitReport } from '#engine/dispatch/coordinator/permit-calls'
-import type { WaitingTask } from '#engine/dispatch/lines/waiting-tasks'
+import { type WaitingTask, WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
+import { Overflow } from '#engine/dispatch/memory/overflow'
 import { anyDefinition } from '#engine/machine/testing/plain-definition'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import {
@@ -100,16 +101,24 @@ export class PermitRig {
     this.due = due
     this.clock = sibling?.clock ?? new SteppedClock()
     this.#silences = sibling === undefined ? new Map() : sibling.#silences
+    const view = new LimitView({ table: () => this.#table })
+    const agingMsOf = (namespace: string, queue: string): number =>
+      `${namespace}/${queue}` === queueScope ? 60_000 : 0
+    const requestPass = (): void => void (this.passRequestCount += 1)
+    const weightOf = view.weightOf.bind(view)
+    const waiting = new WaitingTasks({ due: () => due, agingMsOf, weightOf })
     this.limits = new ShardLimits({
       shard: 3 as RaftGroupId,
       shardCount: () => shardCount,
-      view: new LimitView({ table: () => this.#table }),
+      view,
       isViewCurrent: () => true,
       allowsPermits: () => true,
-      agingMsOf: (namespace, queue) => (`${namespace}/${queue}` === queueScope ? 60_000 : 0),
+      agingMsOf,
       clock: this.clock,
       due: () => due,
-      requestPass: () => void (this.passRequestCount += 1),
+      waiting,
+      overflow: new Overflow(() => due, waiting, requestPass),
+      requestPass,
       silences: this.#silences,
       call: (home, _, report) =>
         this.#coordinatorAt(home).receive(report as PermitReport, this.clock) as never,
