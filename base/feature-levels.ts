@@ -61,7 +61,7 @@ export const rulesSince = {
   /** Redriving an awaited task does not revive a task whose wait has timed out. */
   timeoutsNeedOwnRedrive: 11,
   /** A child with predecessors keeps waiting after its parent has timed out. */
-  followersOutlastParents: 11,
+  successorsOutlastParents: 11,
   /** Children are linked in both directions, so that a removal leaves no gap (GROUP-8). */
   siblingsStayLinked: 11,
   /** Children have a rank, by which bulk calls order them. */

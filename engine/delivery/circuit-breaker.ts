@@ -22,7 +22,7 @@ import {
   findCircuit,
   type Host,
   isDown,
-  sweepRoutes,
+  pruneRoutes,
 } from './host-state.ts'
 import { HostWaiters } from './host-waiters.ts'
 import { RouteErrors } from './route-errors.ts'
@@ -314,7 +314,7 @@ export class CircuitBreakers {
     const found: { host: string; wait: HostWait }[] = []
     for (const [name, host] of this.hosts) {
       if (host.routes === undefined && host.circuit.open === undefined) continue
-      sweepRoutes(host, nowMs)
+      pruneRoutes(host, nowMs)
       const circuit = ['', ...this.listFailingRoutes(name, nowMs)]
         .map((route) => findCircuit(host, route))
         .find(({ open }) => open !== undefined)
@@ -339,7 +339,7 @@ export class CircuitBreakers {
     if (isProbe) circuit.endProbe(admission.atMs)
     if (isProbe && circuit === host.circuit) this.probes -= 1
     if (signal === 'NONE') return
-    sweepRoutes(host, nowMs)
+    pruneRoutes(host, nowMs)
     const wasDown = isDown(host)
     host.isUnreachable = signal === 'SILENT' && end?.routes === undefined
     // Even a throttling response shows that the host is back. Only its route may still be failing.

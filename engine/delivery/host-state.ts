@@ -53,8 +53,8 @@ export function findCircuit(host: Host, route: string): Circuit {
   return host.routes === undefined || isDown(host) ? host.circuit : host.routes.circuitOf(route)
 }
 
-export function sweepRoutes(host: Host, nowMs: number): void {
-  host.routes?.sweep(nowMs)
+export function pruneRoutes(host: Host, nowMs: number): void {
+  host.routes?.prune(nowMs)
   if (host.routes?.size === 0) host.routes = undefined
 }
 

@@ -25,7 +25,7 @@ export interface InFlightAttempt {
 }
 
 /** The interval between checks for passed deadlines. */
-const sweepMs = 50
+const checkEveryMs = 50
 
 /**
  * Runs after the event loop has read its sockets. A process that was stalled runs its timers first,
@@ -73,7 +73,7 @@ export class InFlightAttempts<One extends InFlightAttempt> {
     const isFull = this.room <= 0
     one.position = this.running.push(one) - 1
     if (!isFull) {
-      this.timer ??= setTimeout(this.sweep, sweepMs)
+      this.timer ??= setTimeout(this.check, checkEveryMs)
       return true
     }
     const why = `too many attempts under way (${this.limit}, ${this.max})`
@@ -102,7 +102,7 @@ export class InFlightAttempts<One extends InFlightAttempt> {
 
   // One timer checks all deadlines. A timer for each attempt was measured to cost 1 µs of the 18 µs
   // that an attempt takes.
-  private readonly sweep = (): void => {
+  private readonly check = (): void => {
     this.timer = undefined
     const nowMs = this.clock.monotonicMs()
     // Iterate backwards, because a report moves the last attempt into the vacated slot.
@@ -112,7 +112,7 @@ export class InFlightAttempts<One extends InFlightAttempt> {
       if (one.awaitsAnswer) setImmediate(expireIfUnanswered, one)
       else one.expire()
     }
-    if (this.running.length > 0) this.timer = setTimeout(this.sweep, sweepMs)
+    if (this.running.length > 0) this.timer = setTimeout(this.check, checkEveryMs)
   }
 
   /** Waits up to `graceMs`, then aborts the rest. All callbacks have run when it resolves. */

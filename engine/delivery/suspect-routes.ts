@@ -37,7 +37,7 @@ interface SuspectRoute {
   slowUntilMs: number
 }
 
-const sweepMs = 1_000
+const pruneMs = 1_000
 
 export class SuspectRoutes {
   readonly #routes = new Map<string, SuspectRoute>()
@@ -46,7 +46,7 @@ export class SuspectRoutes {
   readonly #recent: RecentTroubles
   /** Until then, routes that are not slow count as being in use (LIMIT-32). */
   #sharedUntilMs = -Infinity
-  #sweptAtMs = -Infinity
+  #prunedAtMs = -Infinity
 
   constructor(host: string, hostCircuit: Circuit, recent: RecentTroubles) {
     this.#host = host
@@ -120,7 +120,7 @@ export class SuspectRoutes {
     const route = this.#routes.get(name)
     if (route !== undefined) route.neededAtMs = nowMs
     if (this.isSlow(name, nowMs)) return
-    this.#sharedUntilMs = Math.max(this.#sharedUntilMs, nowMs + sweepMs)
+    this.#sharedUntilMs = Math.max(this.#sharedUntilMs, nowMs + pruneMs)
   }
 
   /** Returns whether the route has to leave connections to others (LIMIT-32). */
@@ -140,9 +140,9 @@ export class SuspectRoutes {
   }
 
   /** Forgets the routes that have recovered, or that have no tasks any more. */
-  sweep(nowMs: number): void {
-    if (nowMs - this.#sweptAtMs < sweepMs) return
-    this.#sweptAtMs = nowMs
+  prune(nowMs: number): void {
+    if (nowMs - this.#prunedAtMs < pruneMs) return
+    this.#prunedAtMs = nowMs
     for (const [name, { circuit, neededAtMs, slowUntilMs }] of this.#routes) {
       const isProbing = circuit.open !== undefined && circuit.admissionCount > 0
       const untilMs = Math.max(neededAtMs, circuit.nextProbeMs) + routeLimits.memoryMs

@@ -11,7 +11,7 @@ import type { Overflow } from './memory/overflow.ts'
 import type { LaneTurns } from './slots/lane-turns.ts'
 import type { ShardArchive } from './pass/archive-wait.ts'
 import type { ShardLimits } from './limits/shard-limits.ts'
-import type { ResourceQueues } from './admissions/breaker-queues.ts'
+import type { BreakerQueues } from './admissions/breaker-queues.ts'
 import type { WorkStealingSource } from './executors/work-stealing.ts'
 import type { WorkerMatcher } from './workers/worker-matcher.ts'
 
@@ -36,12 +36,12 @@ export interface DispatchOptions {
   /** Rate and concurrency limits. */
   readonly limits: ShardLimits
   /** The hosts' connection limits and circuit breakers. */
-  readonly hosts: ResourceQueues
+  readonly hosts: BreakerQueues
   /**
    * Slows down the tasks of a concurrency key after a receiver has asked for fewer requests, for
    * example with HTTP 429.
    */
-  readonly keys: ResourceQueues
+  readonly keys: BreakerQueues
   /** If this is absent, no task waits for a TLS handshake before it is leased. */
   readonly handshakes?: NodeHandshakes | undefined
   /** The log archive of continuous backup. */

@@ -18,7 +18,7 @@ import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { apiCodec } from '#proto'
 import { ExecutorSession } from './executors/executor-session.ts'
-import { ResourceQueues } from './admissions/breaker-queues.ts'
+import { BreakerQueues } from './admissions/breaker-queues.ts'
 import { LaneTurns } from './slots/lane-turns.ts'
 
 const noBytes = new Uint8Array(0)
@@ -53,7 +53,7 @@ async function startLeader(
     limits,
     session: new ExecutorSession({ ...names, clock, executor, random: () => 0, onResult() {} }),
     slots: { reserve: (wanted) => wanted, release: () => {} },
-    hosts: new ResourceQueues({
+    hosts: new BreakerQueues({
       breakers: new CircuitBreakers({ concurrency: 1_000, perHostMax: connectionCount }),
       monotonicMs: () => clock.monotonicMs(),
       onRoom: () => {},

@@ -11,11 +11,11 @@ import { isTooLateToStart, namespaceOf, type TaskRecord } from '#machine'
 import { InheritedBacklog } from './inherited-backlog.ts'
 import { LaneFiller } from './lane-filler.ts'
 import { isMostlyBlocked, ReadySorter } from './ready-sorter.ts'
-import type { Contender } from './slots/lane-turns.ts'
+import type { LeadingShard } from './slots/lane-turns.ts'
 import type { DispatchOptions } from './dispatch-options.ts'
-import { takeBlockedFollowers } from './admissions/tasks-behind-refused.ts'
+import { takeTasksBehindRefused } from './admissions/tasks-behind-refused.ts'
 import { HandshakeWaits } from './admissions/handshake-waits.ts'
-import type { ResourceQueues } from './admissions/breaker-queues.ts'
+import type { BreakerQueues } from './admissions/breaker-queues.ts'
 import { isAwaited } from './pass/awaited-tasks.ts'
 import type { TimeSlice } from './pass/time-slice.ts'
 import { SlotLanes } from './slots/slot-lanes.ts'
@@ -51,7 +51,7 @@ export class GrantPlanner {
   #slotCount = 0
   readonly #options: DispatchOptions
   readonly #leader: Leader
-  readonly #contender: Contender
+  readonly #shard: LeadingShard
   /** The ready tasks line up for this node's slots, and for those of nodes that steal work. */
   readonly #localLanes: SlotLanes
   readonly #remoteLanes: SlotLanes
@@ -63,8 +63,8 @@ export class GrantPlanner {
   readonly #asking: AskingTasks
   /** These were taken for other nodes, whose calls wait until all of them have an answer. */
   readonly #stolen: AskingTasks
-  /** The resources that attempts occupy: hosts and concurrency keys. */
-  readonly #resources: readonly ResourceQueues[]
+  /** The tasks that wait for the circuit breakers of hosts, and for those of concurrency keys. */
+  readonly #breakerQueues: readonly BreakerQueues[]
 
   constructor(options: DispatchOptions, leader: Leader) {
     this.#options = options
@@ -72,17 +72,17 @@ export class GrantPlanner {
     const { clock, wakeAt, hosts, keys } = options
     const { isActive, canGrant } = leader
     const due = (): DueTasks => options.replica.due
-    this.#contender = { due, agingMsOf: this.#agingMsOf, canGrant }
-    this.#localLanes = new SlotLanes(this.#contender, options.slotTurns)
-    this.#remoteLanes = new SlotLanes(this.#contender)
+    this.#shard = { due, agingMsOf: this.#agingMsOf, canGrant }
+    this.#localLanes = new SlotLanes(this.#shard, options.slotTurns)
+    this.#remoteLanes = new SlotLanes(this.#shard)
     this.#remoteLanes.join()
     this.#backlog = new InheritedBacklog(due, this.#localLanes)
     const { background } = options.replica
     this.#lanes = new LaneFiller({ background, due, clock, wakeAt, isActive })
-    this.#resources = [hosts, keys]
+    this.#breakerQueues = [hosts, keys]
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
     this.#handshakes =
-      options.handshakes && new HandshakeWaits(options.handshakes, this.#contender, wakeIn)
+      options.handshakes && new HandshakeWaits(options.handshakes, this.#shard, wakeIn)
     this.#sorter = new ReadySorter(options, {
       advancer: leader.advancer,
       backlog: this.#backlog,
@@ -96,20 +96,20 @@ export class GrantPlanner {
   #createAskingTasks(laneSet: SlotLanes): AskingTasks {
     const { hosts, limits, requestPass } = this.#options
     return new AskingTasks({
-      due: this.#contender.due,
+      due: this.#shard.due,
       limits,
       isPaused: (task) => this.#sorter.findPause(task) !== undefined,
       onLeave: (key) => {
         if (laneSet === this.#localLanes) this.#releaseSlots(1)
         this.#handshakes?.cancelGrant(key)
-        for (const queues of this.#resources) queues.admissions.cancelGrant(key)
+        for (const queues of this.#breakerQueues) queues.admissions.cancelGrant(key)
       },
       onAnswer: (answered) => {
         const { refused, permitted, asOfMs } = answered
-        const shard = { due: this.#contender.due(), hosts, limits }
+        const shard = { due: this.#shard.due(), hosts, limits }
         for (const task of refused) this.#sorter.park(task, nameWaitList(task), asOfMs)
         const slice = this.#sorter.beginSlice()
-        for (const task of takeBlockedFollowers(shard, answered, grantsPerEntryMax)) {
+        for (const task of takeTasksBehindRefused(shard, answered, grantsPerEntryMax)) {
           this.#sorter.park(task, nameWaitList(task), asOfMs)
           slice.noteMoved()
           if (slice.isOver) break
@@ -123,7 +123,7 @@ export class GrantPlanner {
   lead(): void {
     this.#localLanes.join()
     this.#backlog.lead()
-    for (const queues of this.#resources) queues.lead(this.#contender)
+    for (const queues of this.#breakerQueues) queues.lead(this.#shard)
     const { limits, replica, session, hosts } = this.#options
     session.onSuccess = (key, token) => hosts.admissions.noteSuccess(key, token)
     replica.due.lanes.storage.weightOf = (queue, key) => limits.view.weightOf(queue, key)
@@ -138,12 +138,12 @@ export class GrantPlanner {
     this.#hasTakenForCalls = false
     limits.follow()
     this.#handshakes?.follow()
-    for (const queues of this.#resources) queues.follow(session)
+    for (const queues of this.#breakerQueues) queues.follow(session)
   }
 
   /** True if tasks wait for a host or a concurrency key that may have room now. */
-  get waitsForResources(): boolean {
-    return this.#leader.isActive() && this.#resources.some((queues) => queues.mayRelease)
+  get waitsForBreakers(): boolean {
+    return this.#leader.isActive() && this.#breakerQueues.some((queues) => queues.mayRelease)
   }
 
   /**
@@ -158,7 +158,7 @@ export class GrantPlanner {
       replica.due.readyCount + stealing.wantedCount > 0 ||
       this.#lanes.isFilling ||
       this.#backlog.readsMax !== undefined ||
-      this.waitsForResources ||
+      this.waitsForBreakers ||
       this.#asking.hasUrgentPermit ||
       session.hasAwaitedResult ||
       this.#followsAwaitedResult
@@ -168,9 +168,9 @@ export class GrantPlanner {
   /** Must be called at the start of each pass. */
   begin(term: number): void {
     const { due } = this.#options.replica
-    for (const queues of this.#resources) queues.begin(due, this.#backlog.readsMax)
+    for (const queues of this.#breakerQueues) queues.begin(due, this.#backlog.readsMax)
     this.#options.limits.begin(term)
-    this.#sweepAsking()
+    this.#pruneAsking()
     this.#handshakes?.begin(this.#options.clock.monotonicMs())
     this.isWaitingItsTurn = false
     this.#followsAwaitedResult = this.#options.session.hasAwaitedResult
@@ -179,16 +179,16 @@ export class GrantPlanner {
   /** Must be called once the plan of a proposed entry has been settled. */
   settle(): void {
     const isAsking = (key: string): boolean => this.#asking.has(key) || this.#stolen.has(key)
-    this.#sweepAsking()
+    this.#pruneAsking()
     this.#options.limits.permits?.held.settle()
     this.#handshakes?.settleGrants(isAsking)
-    for (const queues of this.#resources)
+    for (const queues of this.#breakerQueues)
       queues.admissions.settleGrants(this.#options.replica.due, isAsking)
   }
 
-  #sweepAsking(): void {
-    this.#asking.sweep()
-    this.#stolen.sweep()
+  #pruneAsking(): void {
+    this.#asking.prune()
+    this.#stolen.prune()
   }
 
   /**
@@ -275,7 +275,7 @@ export class GrantPlanner {
     const tasks = this.#stolen.takePermitted(asOfMs, stealing.wantedCount)
     for (const task of tasks) limits.spendPermit(task, asOfMs)
     const grants = stealing.plan(asOfMs, tasks, (task) => {
-      for (const queues of this.#resources) queues.admissions.carryOver(task)
+      for (const queues of this.#breakerQueues) queues.admissions.carryOver(task)
       hosts.admissions.markRemote([task])
       return this.#sorter.findPause(task) === undefined
     })
@@ -296,7 +296,7 @@ export class GrantPlanner {
     replica.due.audit(isFull, this.#asking.size + this.#stolen.size)
     limits.audit(isFull)
     this.#handshakes?.audit()
-    for (const queues of this.#resources) queues.audit(replica.due, isFull)
+    for (const queues of this.#breakerQueues) queues.audit(replica.due, isFull)
   }
 
   /** Makes all due tasks ready again, and counts anew, as the leader of a new term would. */
@@ -305,7 +305,7 @@ export class GrantPlanner {
     this.follow()
     this.#releaseSlots(this.#slotCount)
     limits.reset()
-    for (const queues of this.#resources) queues.admissions.returnLostAdmissions()
+    for (const queues of this.#breakerQueues) queues.admissions.returnLostAdmissions()
     replica.due.rebuild()
     this.lead()
     wakeAt(clock.wallMs() + 1)

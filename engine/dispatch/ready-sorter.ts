@@ -7,7 +7,7 @@ import { isWaitList } from '#engine/dispatch/lanes/wait-list'
 import { contentBytes, type TaskRecord } from '#machine'
 import type { DispatchOptions } from './dispatch-options.ts'
 import type { HandshakeWaits } from './admissions/handshake-waits.ts'
-import type { ResourceQueues } from './admissions/breaker-queues.ts'
+import type { BreakerQueues } from './admissions/breaker-queues.ts'
 import type { InheritedBacklog } from './inherited-backlog.ts'
 import type { Overflow } from './memory/overflow.ts'
 import { pauseCondition, StartConditions } from './pass/start-conditions.ts'
@@ -51,7 +51,7 @@ export class ReadySorter {
   readonly #backlog: InheritedBacklog
   readonly #handshakes: HandshakeWaits | undefined
   readonly #localLanes: SlotLanes
-  readonly #resources: readonly ResourceQueues[]
+  readonly #breakerQueues: readonly BreakerQueues[]
   readonly #conditions: StartConditions
   readonly #archiveWait: ArchiveWait
   readonly #overflow: Overflow
@@ -65,7 +65,7 @@ export class ReadySorter {
     this.#backlog = parts.backlog
     this.#handshakes = parts.handshakes
     this.#localLanes = parts.localLanes
-    this.#resources = [hosts, keys]
+    this.#breakerQueues = [hosts, keys]
     this.#waitTimeouts = new WaitTimeouts({ due, clock, wakeAt }, hosts)
     const appliedIndex = (): number => due().machine.appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
@@ -75,7 +75,7 @@ export class ReadySorter {
       pauseCondition(pauses),
       this.#archiveWait,
       this.#overflow,
-      ...this.#resources.map((queues) => queues.condition(due)),
+      ...this.#breakerQueues.map((queues) => queues.condition(due)),
       ...(this.#handshakes ? [this.#handshakes] : []),
       limits.inPlaceCondition,
     ])
@@ -84,7 +84,7 @@ export class ReadySorter {
   /** Whether tasks are on wait lists that can open although the clock does not advance. */
   get mayRelease(): boolean {
     return (
-      this.#resources.some((one) => one.hasWaitLists) ||
+      this.#breakerQueues.some((one) => one.hasWaitLists) ||
       this.#archiveWait.isInUse ||
       (this.#handshakes?.waitingCount ?? 0) > 0
     )
@@ -161,8 +161,8 @@ export class ReadySorter {
     }
     // If blocked tasks have cut this pass short, other queues may use the slots that it has left
     // (TURN-7). A pass also ends at a record on disk, which only the ratio of blocked tasks shows.
-    if (isMostlyBlocked(parked.length, taken.length) || !mayGoOn()) laneSet.noteSorting(parked)
-    laneSet.takeBelowSorting(slots - taken.length, asOfMs, admit)
+    if (isMostlyBlocked(parked.length, taken.length) || !mayGoOn()) laneSet.noteBlocked(parked)
+    laneSet.takeBelowBacklogs(slots - taken.length, asOfMs, admit)
     // More tasks may be ready than one pass examines, or other shards may not use their slots.
     const hasMore = laneSet.end() || !isExhausted
     if (hasMore && taken.length < slots)
@@ -207,7 +207,9 @@ export class ReadySorter {
       this.#options.wakeAt(pauses.nextEndMs)
     }
     this.#handshakes?.release(parkedPerPassMax)
-    const tryInMs = Math.min(...this.#resources.map((one) => one.release(due, parkedPerPassMax)))
+    const tryInMs = Math.min(
+      ...this.#breakerQueues.map((one) => one.release(due, parkedPerPassMax)),
+    )
     if (tryInMs !== Number.POSITIVE_INFINITY)
       this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
   }

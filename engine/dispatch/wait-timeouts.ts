@@ -19,7 +19,7 @@ import {
   type TaskRecord,
   TimingWheel,
 } from '#machine'
-import type { ResourceQueues } from './admissions/breaker-queues.ts'
+import type { BreakerQueues } from './admissions/breaker-queues.ts'
 import type { TimeSlice } from './pass/time-slice.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from './pass/work-plan.ts'
 
@@ -33,18 +33,18 @@ export const endsPerEntryMax = 256
 const recheckMs = 60_000
 /**
  * A task that leaves its wait list leaves its timer behind, which may be due only in days. Those
- * are swept above this count, and then whenever the count has doubled.
+ * are pruned above this count, and then whenever the count has doubled.
  */
-const sweepFrom = 4_096
+const pruneFrom = 4_096
 
 export class WaitTimeouts {
   private readonly options: Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'>
-  private readonly hosts: ResourceQueues
+  private readonly hosts: BreakerQueues
   /** Timers are only hints: the task's record is checked when one fires. */
   private readonly wheel = new TimingWheel()
-  private sweepAt = sweepFrom
+  private pruneAt = pruneFrom
 
-  constructor(options: WaitTimeouts['options'], hosts: ResourceQueues) {
+  constructor(options: WaitTimeouts['options'], hosts: BreakerQueues) {
     this.options = options
     this.hosts = hosts
   }
@@ -57,9 +57,9 @@ export class WaitTimeouts {
       : computeLatestStartMs(task, level)
     if (endMs === Infinity) return
     this.setTimer(task, endMs + 1)
-    if (this.wheel.size <= this.sweepAt) return
-    this.wheel.sweep(({ key }) => this.options.due().lanes.waitListOf(key) === undefined)
-    this.sweepAt = Math.max(sweepFrom, 2 * this.wheel.size)
+    if (this.wheel.size <= this.pruneAt) return
+    this.wheel.prune(({ key }) => this.options.due().lanes.waitListOf(key) === undefined)
+    this.pruneAt = Math.max(pruneFrom, 2 * this.wheel.size)
   }
 
   plan(asOfMs: number, slice: TimeSlice): WorkPlan | undefined {

@@ -142,7 +142,7 @@ test('a task whose grant was dropped is granted again, and its slots are free', 
   assert.equal(taken(), 0)
 })
 
-// If this broke, a task whose grant was confirmed too late would wait for the next sweep (S-17).
+// If this broke, a task whose grant was confirmed too late would wait for the next check (S-17).
 test('a grant that comes true after it was given up goes back, and is made again', async (t) => {
   const fixture = await startScheduler(t)
   const { clock, log, scheduler, started, proposed, taken, replica } = fixture
@@ -167,7 +167,7 @@ test('a grant that comes true after it was given up goes back, and is made again
 })
 
 // If this broke, a task with an unused lease would wait until the lease's deadline.
-test('a sweep finds leases of ours that nothing runs under', async (t) => {
+test('a periodic check finds leases of ours that nothing runs under', async (t) => {
   const fixture = await startScheduler(t)
   const { clock, scheduler, started, replica } = fixture
   await create(fixture, 'default/a')
@@ -179,7 +179,7 @@ test('a sweep finds leases of ours that nothing runs under', async (t) => {
   await propose(fixture, { type: 'GrantLeases', sessionId: ownSession, start: true, keys })
   assert.equal(replica.machine.leasesOf(ownSession).length, 1)
   assert.equal(started.length, 0)
-  scheduler.sweep()
+  scheduler.checkLeases()
   await allApplied(fixture)
   assert.deepEqual(replica.machine.leasesOf(ownSession), [])
 })
@@ -193,7 +193,7 @@ test('a leader does nothing before an entry of its own term is applied (PITFALL-
   scheduler.lead(replica.appliedTerm + 1)
   assert.equal(scheduler.active, false)
   scheduler.runPass()
-  scheduler.sweep()
+  scheduler.checkLeases()
   await someTurns()
   assert.equal(proposed(), before)
   scheduler.lead(replica.appliedTerm)

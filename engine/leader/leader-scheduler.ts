@@ -118,8 +118,8 @@ export class LeaderScheduler {
   }
 
   /** True if tasks wait for a host or a concurrency key that may have room now. */
-  get waitsForResources(): boolean {
-    return this.grants.waitsForResources
+  get waitsForBreakers(): boolean {
+    return this.grants.waitsForBreakers
   }
 
   /** True if tasks that are due already wait for the next pass (PEAK-9). */
@@ -282,12 +282,12 @@ export class LeaderScheduler {
    * Called periodically. A leader releases leases whose grant was applied but never confirmed, and
    * a former leader the admissions of its last attempts.
    */
-  sweep(): void {
+  checkLeases(): void {
     const { handle, hosts, replica, session } = this.options
     if (!this.active) {
       // No task may be read while a snapshot is being installed.
       const isInstalling = handle.appliedMeta() === undefined
-      return hosts.admissions.sweepAsFollower(isInstalling ? undefined : replica.due, session)
+      return hosts.admissions.checkAsFollower(isInstalling ? undefined : replica.due, session)
     }
     if (session.hasIdleLease(replica.machine)) this.reconcile = true
     this.runPass()

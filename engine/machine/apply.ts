@@ -63,7 +63,7 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   })
   // An idle shard must not keep its last entry in memory.
   state.successes.reset([])
-  state.timers.sweep((row) => isKnownStale(state, row))
+  state.timers.prune((row) => isKnownStale(state, row))
   return outcomes
 }
 

@@ -145,7 +145,7 @@ export const limits = {
    * A timing wheel with at least this many timers is cleared of stale ones whenever its size has
    * doubled (memory only).
    */
-  sweepFromTimers: 65_536,
+  pruneFromTimers: 65_536,
 } as const
 
 assert(limits.expiriesPerEntryMax > 0, 'an entry must make progress')

@@ -57,7 +57,7 @@ import type { TaskTransition } from './effects/transitions.ts'
 
 /** The limits on work per entry and on memory that tests may lower. Production uses `limits`. */
 export type Bounds = Record<
-  Extract<keyof typeof limits, `${string}PerEntryMax` | `clean${string}` | 'sweepFromTimers'>,
+  Extract<keyof typeof limits, `${string}PerEntryMax` | `clean${string}` | 'pruneFromTimers'>,
   number
 >
 
@@ -124,7 +124,7 @@ export interface StateView extends Readonly<OrderState & Pick<State, 'sessions' 
 export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bounds): State {
   const sessions = new SessionTable()
   for (const session of meta.sessions) sessions.put({ ...session })
-  const timers = new Timers(bounds.sweepFromTimers)
+  const timers = new Timers(bounds.pruneFromTimers)
   const slab = new Slab()
   const { cleanBytesMax: bytesMax } = bounds
   return {

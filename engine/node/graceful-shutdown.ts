@@ -39,7 +39,7 @@ export async function leaveShards(node: NodeParts, isHealthy: () => boolean): Pr
     return !isAlone && waitedMs < handOverMs && shards.handles().some(({ isLeader }) => isLeader)
   }
   while (isBusy() && isHealthy()) {
-    shards.leases.sweep()
+    shards.leases.checkLeases()
     shards.leases.driveSessions()
     await pause(clock, pollMs)
   }

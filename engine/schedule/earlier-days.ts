@@ -79,7 +79,7 @@ export class EarlierDays {
    * Say that Friday 17:00 is planned, and Monday is closed on Friday at noon. Monday's 09:00 can no
    * longer move, although nothing has happened to the planned run itself.
    */
-  pinStrandedFollower(
+  pinStrandedSuccessor(
     plannedMs: number,
     passed: { readonly fromMs: number; readonly untilMs: number },
     listed: ListedTimes,

@@ -351,7 +351,7 @@ export class Evaluator {
     const listed = this.createListedTimes()
     return (
       earlier.pinStrandedRun(plannedMs, earliestMs, listed) ??
-      earlier.pinStrandedFollower(plannedMs, passed, listed)
+      earlier.pinStrandedSuccessor(plannedMs, passed, listed)
     )
   }
 

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { StartCondition } from '#engine/dispatch/pass/start-conditions'
 import type { WorkPlan } from '#engine/dispatch/pass/work-plan'
-import type { Contender } from '#engine/dispatch/slots/lane-turns'
+import type { LeadingShard } from '#engine/dispatch/slots/lane-turns'
 import { commandFromFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import {
@@ -46,7 +46,7 @@ export const lateRetry: TaskDefinition['retry'] = {
   maxAgeMs: 0,
 }
 
-export class MemoryShard implements Contender {
+export class MemoryShard implements LeadingShard {
   /** A stuck shard cannot grant leases, as if its last entry did not commit. */
   isStuck = false
   readonly #time: TestTime

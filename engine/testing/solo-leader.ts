@@ -7,7 +7,7 @@ import { ClockQuorum } from '#engine/leader/clock-quorum'
 import type { LeaderSchedulerOptions } from '#engine/leader/leader-options'
 import { LeaderScheduler } from '#engine/leader/leader-scheduler'
 import { LaneTurns } from '#engine/dispatch/slots/lane-turns'
-import { concurrencyKeys, ResourceQueues } from '#engine/dispatch/admissions/breaker-queues'
+import { concurrencyKeys, BreakerQueues } from '#engine/dispatch/admissions/breaker-queues'
 import { plainSources, ScheduleCache } from '#engine/leader/schedules/schedule-times'
 import { WorkStealingSource } from '#engine/dispatch/executors/work-stealing'
 import { WorkerMatcher } from '#engine/dispatch/workers/worker-matcher'
@@ -53,9 +53,9 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     allowsOwedRuns: () => true,
     work: own.work ?? new WorkerMatcher({ ...context, pauses, waiting, limits, random: () => 0 }),
     stealing: new WorkStealingSource({ ...context, isFull: () => false }),
-    hosts: new ResourceQueues(createQueueOptions()),
-    keys: new ResourceQueues({ ...createQueueOptions(), of: concurrencyKeys }),
-    archive: { isOn: () => false, demand: () => true },
+    hosts: new BreakerQueues(createQueueOptions()),
+    keys: new BreakerQueues({ ...createQueueOptions(), of: concurrencyKeys }),
+    archive: { isOn: () => false, requestUpTo: () => true },
     agingMsOf: () => 60_000,
     clusterLevel: () => 0,
     passGapMsMax: Infinity,

@@ -99,7 +99,7 @@ for (const mode of ['permits', 'allowances']) {
     rig.setLimits({ key: rate(0.05, 1) })
     rig.createTasks(1)
     await rig.pass(11_000)
-    // These keys have the same home. They do not fit into one message, and they cause a sweep.
+    // These keys have the same home. They do not fit into one message, and they cause pruning.
     const homeOf = (key: number | string): number => findHome(`default/mail/${key}`, 8)
     const keys = [...Array(10_000).keys()].filter((key) => homeOf(key) === homeOf('k'))
     rig.createTasks(2_200, (at) => `${keys[at % 1_100]}`, rig.shards.slice(0, 1))

@@ -129,8 +129,8 @@ export const dispatchExecutorMutants: readonly Mutant[] = [
     id: 'paused-line-asks-for-each-task',
     rule: 'LIMIT-35',
     file: 'engine/dispatch/limits/shard-limits.ts',
-    find: 'const followersMax = 100',
-    replace: 'const followersMax = 0',
+    find: 'const releasedBehindMax = 100',
+    replace: 'const releasedBehindMax = 0',
     effect: 'each task of a paused line costs a round trip to the coordinator',
   },
   {

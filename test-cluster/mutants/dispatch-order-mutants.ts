@@ -127,7 +127,7 @@ export const dispatchOrderMutants: readonly Mutant[] = [
     id: 'newer-handler-passes',
     rule: 'TURN-4',
     file: 'engine/dispatch/coordinator/permit-queue.ts',
-    find: 'isCrowded ? this.#findOldestOfKey(head.line) : head.line',
+    find: 'hasUnnamedKeys ? this.#findOldestOfKey(head.line) : head.line',
     replace: 'head.line',
     effect: 'among many keys, a job passes an older one of its key with another handler',
   },

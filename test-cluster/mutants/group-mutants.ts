@@ -177,7 +177,7 @@ export const groupMutants: readonly Mutant[] = [
     id: 'follower-times-out-with-parent',
     rule: 'GROUP-2',
     file: 'engine/machine/groups/group-commands.ts',
-    find: "isRuleActive(state, 'followersOutlastParents')",
+    find: "isRuleActive(state, 'successorsOutlastParents')",
     replace: 'false',
     effect: 'a timeout fails the rest of a chain',
   },
@@ -227,7 +227,7 @@ export const groupMutants: readonly Mutant[] = [
     file: 'engine/machine/groups/group-commands.ts',
     find: 'highest + 1, ...ranks',
     replace: 'highest + 1',
-    effect: 'a bulk cancel starts the followers that it was to cancel',
+    effect: 'a bulk cancel starts the successors that it was to cancel',
   },
   {
     id: 'bulk-order-within-page',

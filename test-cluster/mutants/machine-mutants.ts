@@ -314,7 +314,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'held-task-lost',
     rule: 'S-12',
     file: 'engine/dispatch/lanes/ready.ts',
-    find: 'this.add(key, home, { origin, key: name, weight })',
+    find: 'this.add(key, readyLane, { origin, key: name, weight })',
     replace: '',
     effect: 'what waited in a queue that was paused never fires',
   },

@@ -270,7 +270,7 @@ export const schedulerMutants: readonly Mutant[] = [
     file: 'engine/leader/leader-scheduler.ts',
     find: 'if (error !== undefined) this.reconcile = true',
     replace: '',
-    effect: 'a task whose grant was confirmed too late waits for a sweep',
+    effect: 'a task whose grant was confirmed too late waits for the periodic check',
   },
   {
     id: 'sweep-finds-nothing',

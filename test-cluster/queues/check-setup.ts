@@ -5,9 +5,9 @@ import { inspect } from 'node:util'
 import { type History, NaiveQueue } from './naive-queue.ts'
 import { play } from './play.ts'
 import { checkOrder, checkProgress, checkSafety, type Report } from './rules.ts'
-import type { CrowdedSetup } from './tenant-setup.ts'
+import type { TenantSetup } from './tenant-setup.ts'
 
-export async function checkSetup(setup: CrowdedSetup, testFile: string): Promise<void> {
+export async function checkSetup(setup: TenantSetup, testFile: string): Promise<void> {
   const broken = new Map<string, string>()
   const report: Report = (rule, atMs, text) => {
     if (!broken.has(rule)) broken.set(rule, `[${rule}] at ${atMs} ms, ${text}`)

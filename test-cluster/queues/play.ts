@@ -25,7 +25,7 @@ import {
 } from './setup.ts'
 import { TenantPlayer } from './tenant-play.ts'
 import type { PauseSpan } from './tenant-rules.ts'
-import type { CrowdedSetup } from './tenant-setup.ts'
+import type { TenantSetup } from './tenant-setup.ts'
 
 /** Heartbeats carry the clocks, so the scene's usual slow ticks would make tasks late. */
 const timing = { tickMs: 100, electionTicks: 6, heartbeatTicks: 1 }
@@ -36,8 +36,8 @@ const tenMinutes = duration(600_000)
 /** In every other seed, hardly any record is cached. */
 const tinyBudget = { ...unlimitedBudget, cachedTasksMax: 4 }
 
-/** The tenants of a crowded setup are judged as they play, and `report` gets their violations. */
-export async function play(setup: CrowdedSetup, report: Report): Promise<History> {
+/** The tenants of a setup are judged as they play, and `report` gets their violations. */
+export async function play(setup: TenantSetup, report: Report): Promise<History> {
   const tasks = listTasks(setup).map((task) => ({ ...task, createdMs: Infinity }))
   const history: History = { tasks, starts: [], pauses: [], outages: [], electionsMs: [] }
   const { nodes, shards, crowd } = setup

@@ -130,7 +130,7 @@ export function checkOrder(queue: NaiveQueue, report: Report): void {
   checkPriorities(queue, choices, report)
   checkTurns(queue, choices, 'queue', report)
   checkTurns(queue, choices, 'key', report)
-  const crowded = findCrowdedQueues(queue)
+  const withManyKeys = findQueuesWithManyKeys(queue)
   const passCounts = new Map<Task, number>()
   for (const { task, fromMs, rivals, atOnce, isSerial, priorityOf } of choices) {
     for (const rival of rivals) {
@@ -138,8 +138,8 @@ export function checkOrder(queue: NaiveQueue, report: Report): void {
       if (priorityOf(rival) !== priorityOf(task) || rival.dueMs >= task.dueMs) continue
       const count = add(passCounts, rival, 1)
       const isExact = isSerial && !rival.isWebhook && queue.setup.workers.length === 1
-      // A crowded queue's keys take turns on each shard, so the shards can pass each other.
-      const slots = isExact && !crowded.includes(task.queue) ? 0 : atOnce
+      // If a queue has many keys, they take turns on each shard, so the shards can pass each other.
+      const slots = isExact && !withManyKeys.includes(task.queue) ? 0 : atOnce
       if (count <= (queue.setup.shards - 1) * slots) continue
       report('due order', fromMs, `${rival.id} was passed ${count} times, last by ${task.id}`)
     }
@@ -193,7 +193,7 @@ function checkTurns(
   report: Report,
 ): void {
   const { shards, nodes } = queue.setup
-  const crowded = by === 'key' ? findCrowdedQueues(queue) : []
+  const withManyKeys = by === 'key' ? findQueuesWithManyKeys(queue) : []
   const leads = new Map<string, Map<string, number>>()
   for (const { task, worker, fromMs, rivals, atOnce, priorityOf } of choices) {
     const formatName = (one: Task): string =>
@@ -202,11 +202,11 @@ function checkTurns(
       by === 'key'
         ? one.queue === task.queue
         : queue.needsOf(one).workers.some(({ name }) => name === worker?.id)
-    const [own, isCrowded] = [formatName(task), crowded.includes(task.queue)]
+    const [own, hasManyKeys] = [formatName(task), withManyKeys.includes(task.queue)]
     const turns = by === 'key' ? 1 / task.weight : 1
-    // A crowded queue's keys take turns on each shard, so only a wait without any start is wrong.
-    const leadMax = (isCrowded ? shards + 1 : 1) + nodes + (atOnce - 1) * turns
-    for (const others of leads.values()) add(others, own, isCrowded ? -Infinity : -turns)
+    // Many keys take turns on each shard, so only a wait without any start is wrong.
+    const leadMax = (hasManyKeys ? shards + 1 : 1) + nodes + (atOnce - 1) * turns
+    for (const others of leads.values()) add(others, own, hasManyKeys ? -Infinity : -turns)
     // An aged task that passes a higher priority takes no turn from the tasks that have not aged.
     if (rivals.some((one) => priorityOf(one) > priorityOf(task))) continue
     const passed = rivals.filter(
@@ -225,7 +225,7 @@ function checkTurns(
 }
 
 /** Lists the queues that have too many fairness keys on some shard for exact turns. */
-function findCrowdedQueues({ setup, history }: NaiveQueue): string[] {
+function findQueuesWithManyKeys({ setup, history }: NaiveQueue): string[] {
   const keys = new Map<string, Set<string>>()
   return history.tasks.flatMap(({ id, queue, key }) => {
     const place = `${queue}/${shardOf('default', id, setup.shards)}`

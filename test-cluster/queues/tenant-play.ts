@@ -1,4 +1,4 @@
-// Plays the tenants of a crowded setup through the API, and has tenant-rules.ts judge what they
+// Plays the tenants of a setup through the API, and has tenant-rules.ts judge what they
 // see. It also checks that the nodes keep within their budget, and report a shortage while it
 // lasts. At the end it lifts every obstacle, so a task that still waits then is stranded.
 

@@ -56,7 +56,7 @@ export interface Crowd {
   readonly cpuSlowdown?: number
 }
 
-export type CrowdedSetup = Setup & { readonly crowd?: Crowd }
+export type TenantSetup = Setup & { readonly crowd?: Crowd }
 
 export interface TenantTask {
   readonly id: string
@@ -75,7 +75,7 @@ const lengthMs = 36_000
 /** The model's own namespace has at most seven batches of this size. */
 const batchSizeMax = 20
 
-export function drawCrowdedSetup(seed: number): CrowdedSetup {
+export function drawTenantSetup(seed: number): TenantSetup {
   const prng = createPrng(seed + 1)
   const own = drawSetup(seed)
   const batches = own.batches.map((one) => ({
@@ -125,7 +125,7 @@ function drawPauses(prng: Prng, tenants: readonly Tenant[]): Pause[] {
  * Draws a slow node with enough memory, on which one tenant resumes an urgent backlog that takes
  * many seconds to sort. The model's own namespace stays empty, as its rules assume a fast node.
  */
-export function drawFloodedSetup(seed: number): CrowdedSetup {
+export function drawFloodedSetup(seed: number): TenantSetup {
   const prng = createPrng(seed + 1)
   const [resumeMs, hasJobs] = [30_000, seed % 2 === 0]
   const modest = Array.from({ length: 6 }, (_, at) => ({

@@ -74,13 +74,13 @@ export async function storeAsCurrent(declaring: Declaring, spared: SparedResourc
   // Half of the records are left for declarations that wait, since those would be lost without one.
   const { table } = context.store
   const count = table.countOf('declaration') + (own === undefined ? 1 : 0)
-  const isCrowded = count > resourceLimits.declarationsMax / 2
+  const isHalfFull = count > resourceLimits.declarationsMax / 2
   const surplus = findSurplus(others)
-  if (isCrowded && surplus.length === 0) {
+  if (isHalfFull && surplus.length === 0) {
     const evicted = findOldestReplaced(table, own) ?? ended.at(-1)
     if (evicted !== undefined) surplus.push(evicted)
   }
-  const hasRoom = !isCrowded || own !== undefined || surplus.length > 0
+  const hasRoom = !isHalfFull || own !== undefined || surplus.length > 0
   // An older node would take any record for a waiting one.
   if (hasRoom && context.router.allows('safeDeploys')) {
     const replaced = ended.filter((one) => !surplus.includes(one)).map(planReplacement)

@@ -1,7 +1,7 @@
 // A user acknowledges a known problem to silence it for a while. This file defines the stored
 // record of an acknowledgement, and decides whether it still applies.
 //   PROBLEM-3. An acknowledgement covers one occurrence of one problem, until it expires or the
-//       problem gets worse. Readers check that themselves. acknowledgement-sweeper.ts deletes
+//       problem gets worse. Readers check that themselves. acknowledgement-pruner.ts deletes
 //       lapsed acknowledgements, so that they do not cover the next occurrence.
 
 import { Packr } from 'msgpackr'

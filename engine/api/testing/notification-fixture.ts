@@ -19,7 +19,7 @@ import { ChannelSender } from '../notifications/channel-sender.ts'
 import { channelMethods } from '../notifications/channel-service.ts'
 import type { Finding } from '#proto/findings'
 import { notificationJobs } from '../notifications/notification-jobs.ts'
-import { AcknowledgementSweeper } from '../problems/acknowledgement-sweeper.ts'
+import { AcknowledgementPruner } from '../problems/acknowledgement-pruner.ts'
 import type { DispatcherOptions } from '../notifications/dispatcher.ts'
 import { ProblemReader } from '../problems/problem-reader.ts'
 import { problemMethods } from '../problems/problem-service.ts'
@@ -211,8 +211,8 @@ export class NotificationFixture {
     return this.jobs[0].round()
   }
 
-  sweep(): Promise<void> {
-    return new AcknowledgementSweeper(this.context).round()
+  prune(): Promise<void> {
+    return new AcknowledgementPruner(this.context).round()
   }
 
   /** Sends at most one message per channel, and waits for the results. */

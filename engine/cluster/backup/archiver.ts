@@ -113,7 +113,7 @@ export class Archiver {
   ofRaftGroup(raftGroup: RaftGroupId): ShardArchive {
     return {
       isOn: () => this.options.config().continuous,
-      demand: (index) => {
+      requestUpTo: (index) => {
         if ((this.progress.spanOf(raftGroup)?.last ?? 0) >= index) return true
         const hurriedMs = this.roundBegunMs + archiveLimits.hurriedRoundMs
         this.nextRoundMs = Math.min(this.nextRoundMs, hurriedMs)

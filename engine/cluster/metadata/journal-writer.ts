@@ -61,8 +61,8 @@ export class JournalWriter {
    * would not help.
    */
   backlog(): Promise<void> | undefined {
-    const isCrowded = this.waiting.length > journalLimits.waitingMax / 2
-    return isCrowded && !this.isFailing ? this.writing : undefined
+    const isHalfFull = this.waiting.length > journalLimits.waitingMax / 2
+    return isHalfFull && !this.isFailing ? this.writing : undefined
   }
 
   private add(note: Waiting): void {

@@ -137,7 +137,7 @@ export class KafkaProducer {
     // partition and can be joined.
     const index = choosePartition(key, leaders.length)
     if (sendByMs < (this.#throttledUntilMs.get(leaders[index]) ?? 0)) throw createThrottledError()
-    if (this.#admit(leaders[index], 1) === 0) throw createCrowdedError()
+    if (this.#admit(leaders[index], 1) === 0) throw createNoRoomError()
     const name = formatPartition({ topic, index })
     const partition = this.#partitions.get(name) ?? new KafkaPartition(topic, index, this.#identity)
     this.#partitions.set(name, partition)
@@ -224,7 +224,7 @@ export class KafkaProducer {
     for (const partition of this.#partitions.values()) {
       const { length } = partition.waiting
       if (length === 0 || this.#leaderOf(partition) !== leader) continue
-      partition.failWaiting(createCrowdedError(), this.#admit(leader, length))
+      partition.failWaiting(createNoRoomError(), this.#admit(leader, length))
     }
   }
 
@@ -350,7 +350,7 @@ function formatPartition({ topic, index }: Pick<KafkaPartition, 'topic' | 'index
   return `${topic}:${index}`
 }
 
-function createCrowdedError(): PublishError {
+function createNoRoomError(): PublishError {
   return new PublishError('POSTPONED', 'too many messages wait for the leader of its partition')
 }
 

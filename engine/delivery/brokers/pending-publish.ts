@@ -43,7 +43,7 @@ export interface Holder {
 const brokerWaitMsMax = 5_000
 
 /** A task waits this long if too many messages are ahead of its own. */
-const crowdedBackoffMs = 1_000
+const noRoomBackoffMs = 1_000
 
 const failures: Record<
   Exclude<PublishOutcome, 'POSTPONED'>,
@@ -209,7 +209,7 @@ export class PendingPublish implements RunningAttempt {
 
   /** Like `release`, but the task waits before it is tried again. */
   postpone(why: string): void {
-    this.finish('SNOOZED', `never sent: ${why}`, 'NONE', { backoffMs: crowdedBackoffMs })
+    this.finish('SNOOZED', `never sent: ${why}`, 'NONE', { backoffMs: noRoomBackoffMs })
   }
 
   /** Reports the attempt because the node is shutting down and its grace period is over. */

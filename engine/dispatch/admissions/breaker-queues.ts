@@ -1,7 +1,8 @@
-// Holds due tasks back while their host or concurrency key cannot take more attempts. Each such
-// resource has a circuit breaker that hands out admissions (held-admissions.ts), and a task that
-// gets none is moved to the resource's wait list. A shard's leader has one instance for hosts and
-// one for concurrency keys; the code says "host" for both.
+// Holds due tasks back while a circuit breaker admits no more attempts. Each host has a breaker,
+// and so does each concurrency key that a receiver has throttled. A task that gets no admission
+// (held-admissions.ts) is moved to that breaker's wait list. A shard's leader has one instance for
+// hosts and one for keys, and `breaker` is the name of the host or the key. Only hosts have routes
+// and connections, so the comments on those speak of hosts.
 //   LIMIT-10. A task waits for its host in that host's own wait list, where it blocks no other
 //       task, and is released once, when the host has room for it.
 //   LIMIT-13. A throttling response also throttles the concurrency key, on all hosts.
@@ -40,26 +41,26 @@ import {
 import { HeldAdmissions, type RunningAttempts } from './held-admissions.ts'
 import { HostLanes, type HostTurns } from './host-lanes.ts'
 import { HostReports } from './host-reports.ts'
-import { HostWaitLists } from './breaker-wait-lists.ts'
-import type { Contender } from '../slots/lane-turns.ts'
+import { BreakerWaitLists } from './breaker-wait-lists.ts'
+import type { LeadingShard } from '../slots/lane-turns.ts'
 import { ReceiverTracker } from './receiver-stats.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
 
-/** A resource that attempts occupy, and how an attempt's result reflects its health. */
-export interface LimitedResource {
+/** Says which circuit breaker a task needs, and what an attempt's result tells that breaker. */
+export interface BreakerKind {
   readonly type: BreakerWaitList['type']
-  /** Returns the name of the task's circuit breaker, or '' if the task uses no such resource. */
+  /** Returns the name of the task's circuit breaker, or '' if it has none of this kind. */
   readonly nameOf: (task: TaskRecord) => string
   readonly signalOf: (attempt: AttemptRecord | undefined) => HostSignal
 }
 
-const hosts: LimitedResource = { type: 'host', nameOf: hostOfTask, signalOf: toHostSignal }
+const hosts: BreakerKind = { type: 'host', nameOf: hostOfTask, signalOf: toHostSignal }
 
 /**
  * A concurrency key is limited like a host, except that a missing response counts only against the
  * host. A key has no fixed limit here: only throttling responses reduce its attempts.
  */
-export const concurrencyKeys: LimitedResource = {
+export const concurrencyKeys: BreakerKind = {
   type: 'throttle',
   nameOf: ({ key, definition: { queue, extra } }) => {
     const concurrencyKey = extra?.concurrencyKey ?? ''
@@ -96,7 +97,7 @@ const quickRestMs = 20
 
 const cachedListsMax = 256
 
-type FindLeaders = (host: string, topic: string) => PartitionLeaders | undefined
+type FindLeaders = (breaker: string, topic: string) => PartitionLeaders | undefined
 
 /**
  * A task that a wait list has released may pass those that wait for its host. That does not apply
@@ -106,15 +107,15 @@ function hasHadItsTurn({ key }: TaskRecord, { lanes }: DueTasks): boolean {
   return lanes.wasReleased(key) && waitListTypeOf(lanes.releasedFrom(key)) !== 'pause'
 }
 
-export class ResourceQueues {
-  private readonly of: LimitedResource
+export class BreakerQueues {
+  private readonly of: BreakerKind
   private readonly breakers: CircuitBreakers
   private readonly monotonicMs: () => number
   readonly admissions: HeldAdmissions
   readonly receivers: ReceiverTracker = new ReceiverTracker()
   readonly reports: HostReports
   private readonly turns: HostTurns
-  private lists: HostWaitLists | undefined
+  private lists: BreakerWaitLists | undefined
   private readonly findLeaders: FindLeaders | undefined
   /**
    * The cost of a slow host's move while a new leader sorts its backlog, and otherwise undefined.
@@ -124,9 +125,9 @@ export class ResourceQueues {
   private sortingCost: number | undefined
   private moved = 0
   private metQuick = false
-  /** Caches the last task's host between the check and the acquisition. */
-  private lastHost: { readonly task: TaskRecord; readonly host: string } | undefined
-  /** The wait list that each host's last task had. */
+  /** Caches the last task's breaker between the check and the acquisition. */
+  private lastBreaker: { readonly task: TaskRecord; readonly breaker: string } | undefined
+  /** The wait list that each breaker's last task had. */
   private readonly lastLists = new Map<string, { queue: string; waitList: string }>()
 
   constructor(options: {
@@ -134,8 +135,8 @@ export class ResourceQueues {
     readonly monotonicMs: () => number
     /** Called when an attempt has ended, so that tasks of any shard may have room now. */
     readonly onRoom: () => void
-    /** The kind of resource to limit. The default is hosts. */
-    readonly of?: LimitedResource
+    /** By default, the breakers are those of hosts. */
+    readonly of?: BreakerKind
     /** The turns that the node's shards share. By default the shard has its own. */
     readonly turns?: HostTurns
     readonly findLeaders?: FindLeaders
@@ -162,9 +163,9 @@ export class ResourceQueues {
   }
 
   /** Must be called when the leadership begins. */
-  lead(shard: Contender): void {
+  lead(shard: LeadingShard): void {
     const lanes = new HostLanes(shard, this.turns)
-    this.lists ??= new HostWaitLists(this.breakers, lanes, this.findRoute.bind(this))
+    this.lists ??= new BreakerWaitLists(this.breakers, lanes, this.findRoute.bind(this))
     // Tasks may still wait where an earlier leadership has put them.
     for (const waitList of shard.due().lanes.waitLists(this.of.type)) {
       const list = this.parseOwnWaitList(waitList)
@@ -184,13 +185,13 @@ export class ResourceQueues {
     this.admissions.settleAttempts(due)
   }
 
-  private listRoutes(task: TaskRecord, host: string): TaskRoutes {
-    return listTaskRoutes(task, (topic) => this.findLeaders?.(host, topic))
+  private listRoutes(task: TaskRecord, breaker: string): TaskRoutes {
+    return listTaskRoutes(task, (topic) => this.findLeaders?.(breaker, topic))
   }
 
   /** Returns the suspect route that the task obeys, or ''. */
-  private findRoute(task: TaskRecord, host: string): string {
-    return this.breakers.suspectsOf(host)?.find(this.listRoutes(task, host)) ?? ''
+  private findRoute(task: TaskRecord, breaker: string): string {
+    return this.breakers.suspectsOf(breaker)?.find(this.listRoutes(task, breaker)) ?? ''
   }
 
   /** Must be called when the leadership ends. */
@@ -220,15 +221,17 @@ export class ResourceQueues {
   }
 
   /**
-   * Returns the start condition that holds back tasks whose host is full, and takes an admission
-   * for each task that starts.
+   * Returns the start condition that holds back tasks whose breaker has no room, and takes an
+   * admission for each task that starts.
    */
   condition(due: () => DueTasks): StartCondition {
     return {
       waitListFor: (task, asOfMs) => {
         // A task that is too late to start makes no attempt, so it need not wait.
-        const host = isTooLateToStart(task, asOfMs, due().machine.level) ? '' : this.hostOf(task)
-        return host === '' ? undefined : this.findWaitList(task, host, due())
+        const breaker = isTooLateToStart(task, asOfMs, due().machine.level)
+          ? ''
+          : this.breakerOf(task)
+        return breaker === '' ? undefined : this.findWaitList(task, breaker, due())
       },
       acquire: (task, asOfMs) => {
         if (!isTooLateToStart(task, asOfMs, due().machine.level)) this.acquire(task)
@@ -238,17 +241,17 @@ export class ResourceQueues {
 
   /** Names the list on which the task would wait for its host. */
   nameWaitList(task: TaskRecord): string {
-    const host = this.hostOf(task)
-    return this.waitListOf(task, host, this.findRoute(task, host))
+    const breaker = this.breakerOf(task)
+    return this.waitListOf(task, breaker, this.findRoute(task, breaker))
   }
 
-  /** Returns the list on which the task must wait for its host, or undefined if it may start. */
-  private findWaitList(task: TaskRecord, host: string, due: DueTasks): string | undefined {
+  /** Returns the list on which the task must wait for its breaker, or undefined if it may start. */
+  private findWaitList(task: TaskRecord, breaker: string, due: DueTasks): string | undefined {
     const nowMs = this.monotonicMs()
-    const route = this.findRoute(task, host)
-    const waitList = this.waitListOf(task, host, route)
-    const target = this.breakers.findBottleneck(host, nowMs, route)
-    let room = this.breakers.roomAt(host, nowMs, route)
+    const route = this.findRoute(task, breaker)
+    const waitList = this.waitListOf(task, breaker, route)
+    const target = this.breakers.findBottleneck(breaker, nowMs, route)
+    let room = this.breakers.roomAt(breaker, nowMs, route)
     // Free capacity is reserved for tasks that have waited.
     if (room >= 1 && !hasHadItsTurn(task, due)) {
       room -= due.lanes.releasedCount(waitList)
@@ -257,11 +260,11 @@ export class ResourceQueues {
     const hasRoom = room >= 1
     if (hasRoom && !this.wouldOvertake(task, waitList, due)) return undefined
     // A blocked route will not have room soon, however fast the rest of its host is.
-    const weight = target === host ? this.computeMoveCost(host, nowMs) : 1
+    const weight = target === breaker ? this.computeMoveCost(breaker, nowMs) : 1
     const isQuick = weight >= quickMoveWeight
     this.metQuick ||= isQuick
     this.moved += isQuick ? weight : (this.sortingCost ?? weight)
-    this.lists?.wake(waitList, host, route)
+    this.lists?.wake(waitList, breaker, route)
     this.lists?.lanes.join(waitList, target)
     return waitList
   }
@@ -287,19 +290,19 @@ export class ResourceQueues {
    * Returns the budget that moving one of the host's tasks costs. The sooner a host will have room,
    * the less is gained by setting its tasks aside to reach those behind them.
    */
-  private computeMoveCost(host: string, nowMs: number): number {
-    if (this.breakers.isFresh(host, nowMs)) return quickMoveWeight
-    return 1 + Math.floor(this.breakers.countResponses(host, nowMs) / answersPerWeight)
+  private computeMoveCost(breaker: string, nowMs: number): number {
+    if (this.breakers.isFresh(breaker, nowMs)) return quickMoveWeight
+    return 1 + Math.floor(this.breakers.countResponses(breaker, nowMs) / answersPerWeight)
   }
 
-  private hostOf(task: TaskRecord): string {
-    if (this.lastHost?.task !== task) this.lastHost = { task, host: this.of.nameOf(task) }
-    return this.lastHost.host
+  private breakerOf(task: TaskRecord): string {
+    if (this.lastBreaker?.task !== task) this.lastBreaker = { task, breaker: this.of.nameOf(task) }
+    return this.lastBreaker.breaker
   }
 
   private acquire(task: TaskRecord): void {
-    const host = this.hostOf(task)
-    if (host !== '') this.admissions.acquire(task, host, this.findRoute(task, host))
+    const breaker = this.breakerOf(task)
+    if (breaker !== '') this.admissions.acquire(task, breaker, this.findRoute(task, breaker))
   }
 
   get hasWaitLists(): boolean {
@@ -312,8 +315,8 @@ export class ResourceQueues {
   }
 
   /** Returns why tasks wait for a host. */
-  reasonAt(host: string, route?: string): HostWait['reason'] {
-    return this.breakers.explainWait(host, this.monotonicMs(), route)?.reason ?? 'BUSY'
+  reasonAt(breaker: string, route?: string): HostWait['reason'] {
+    return this.breakers.explainWait(breaker, this.monotonicMs(), route)?.reason ?? 'BUSY'
   }
 
   /**
@@ -321,14 +324,15 @@ export class ResourceQueues {
    * closed, and undefined if the wait list is not a host's.
    */
   describeOpenBreaker(waitList: string): string | undefined {
-    const { breaker: host, route } = this.parseOwnWaitList(waitList) ?? {}
-    if (host === undefined) return undefined
-    const reason = this.breakers.openReason(host, route)
+    const { breaker, route } = this.parseOwnWaitList(waitList) ?? {}
+    if (breaker === undefined) return undefined
+    const reason = this.breakers.openReason(breaker, route)
     if (reason === undefined) return ''
-    return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
+    const trouble = reason === 'SILENT' ? 'did not answer' : 'had asked for less'
+    return `${idOf(breaker)}, which ${trouble}`
   }
 
-  /** Parses a wait list's name. Returns undefined if it belongs to another kind of resource. */
+  /** Parses a wait list's name. Returns undefined if it belongs to another kind of breaker. */
   private parseOwnWaitList(waitList: string): BreakerWaitList | undefined {
     const list = isWaitList(waitList, this.of.type) ? parseWaitList(waitList) : undefined
     return list && 'breaker' in list ? list : undefined

@@ -1,5 +1,6 @@
-// Releases the tasks that wait for hosts in one shard. A wait list whose host has no room sleeps
-// until an attempt to that host ends, or until time may have made room.
+// Releases one shard's tasks that wait for the circuit breaker of a host or of a throttled key. A
+// wait list whose breaker has no room sleeps until one of its attempts ends, or until time may have
+// made room.
 //   LIMIT-36. A pass visits only the wait lists that are awake, so blocked hosts do not slow it.
 
 import { assert } from '#base/assert'
@@ -25,24 +26,24 @@ const recheckMs = { plain: 1_000, suspect: 500 } as const
  */
 const retryMs = 20
 
-interface HostList extends HeapItem {
+interface WatchedList extends HeapItem {
   readonly waitList: string
-  readonly host: string
+  readonly breaker: string
   readonly route: string
   readonly wake: () => void
   wakeAtMs: number
 }
 
 /** Returns the suspect route that a task obeys, or ''. */
-type FindRoute = (task: TaskRecord, host: string) => string
+type FindRoute = (task: TaskRecord, breaker: string) => string
 
-export class HostWaitLists {
+export class BreakerWaitLists {
   readonly lanes: HostLanes
   readonly #breakers: CircuitBreakers
   readonly #findRoute: FindRoute
-  readonly #lists = new Map<string, HostList>()
-  readonly #awake = new Set<HostList>()
-  readonly #asleep = new Heap<HostList>((a, b) => a.wakeAtMs - b.wakeAtMs)
+  readonly #lists = new Map<string, WatchedList>()
+  readonly #awake = new Set<WatchedList>()
+  readonly #asleep = new Heap<WatchedList>((a, b) => a.wakeAtMs - b.wakeAtMs)
 
   constructor(breakers: CircuitBreakers, lanes: HostLanes, findRoute: FindRoute) {
     this.#breakers = breakers
@@ -59,14 +60,14 @@ export class HostWaitLists {
   }
 
   /** Must be called whenever a task is put on a wait list. */
-  wake(waitList: string, host: string, route: string): void {
+  wake(waitList: string, breaker: string, route: string): void {
     const known = this.#lists.get(waitList)
     if (known !== undefined) return known.wake()
     const wake = (): void => {
       this.#asleep.remove(list)
       this.#awake.add(list)
     }
-    const list: HostList = { waitList, host, route, wake, wakeAtMs: 0, heapIndex: -1 }
+    const list: WatchedList = { waitList, breaker, route, wake, wakeAtMs: 0, heapIndex: -1 }
     this.#lists.set(waitList, list)
     wake()
   }
@@ -95,7 +96,7 @@ export class HostWaitLists {
     assert(count === this.#lists.size, 'DISPATCH-3: a wait list is awake or has a timer')
     for (const name of waitLists) {
       const wakeAtMs = this.#lists.get(name)?.wakeAtMs ?? Infinity
-      assert(wakeAtMs < Infinity, 'DISPATCH-3: a wait list of a host wakes up', () => name)
+      assert(wakeAtMs < Infinity, 'DISPATCH-3: a wait list of a breaker wakes up', () => name)
     }
   }
 
@@ -104,15 +105,15 @@ export class HostWaitLists {
   }
 
   /** Returns whether the list must be visited again soon, even if no attempt ends. */
-  #releaseFrom(list: HostList, due: DueTasks, limit: number, nowMs: number): boolean {
-    const { waitList, host, route } = list
-    const suspects = this.#breakers.suspectsOf(host)
+  #releaseFrom(list: WatchedList, due: DueTasks, limit: number, nowMs: number): boolean {
+    const { waitList, breaker, route } = list
+    const suspects = this.#breakers.suspectsOf(breaker)
     suspects?.noteWaiting(route, nowMs)
     const hasRefiled = suspects !== undefined && this.#refile(list, due)
-    const free = this.#breakers.roomAt(host, nowMs, route)
+    const free = this.#breakers.roomAt(breaker, nowMs, route)
     const releasedCount = due.lanes.releasedCount(waitList)
     const room = Math.min(free - releasedCount, limit)
-    const target = this.#breakers.findBottleneck(host, nowMs, route)
+    const target = this.#breakers.findBottleneck(breaker, nowMs, route)
     const hasLeftRoom = this.lanes.release(waitList, target, room, nowMs)
     if (free < 1 && releasedCount === 0) this.#sleep(list, nowMs)
     return hasRefiled || hasLeftRoom || (room >= 1 && suspects !== undefined)
@@ -124,12 +125,12 @@ export class HostWaitLists {
    * begins to fail. On the shared list, /mail would wait until all of them have been tried. The
    * move ends at the first task that belongs here.
    */
-  #refile({ waitList, host, route }: HostList, due: DueTasks): boolean {
+  #refile({ waitList, breaker, route }: WatchedList, due: DueTasks): boolean {
     let hasRefiled = false
     for (const lane of due.lanesInUse(waitList)) {
       for (let count = due.lanes.releasedCount(waitList); count < refiledPerPassMax; count += 1) {
         const task = due.peekLane(lane, waitList)
-        if (task === undefined || this.#findRoute(task, host) === route) break
+        if (task === undefined || this.#findRoute(task, breaker) === route) break
         due.release(waitList, 1, lane)
         hasRefiled = true
       }
@@ -137,27 +138,27 @@ export class HostWaitLists {
     return hasRefiled
   }
 
-  #sleep(list: HostList, nowMs: number): void {
-    const { host, route } = list
-    const isSuspect = this.#breakers.suspectsOf(host) !== undefined
+  #sleep(list: WatchedList, nowMs: number): void {
+    const { breaker, route } = list
+    const isSuspect = this.#breakers.suspectsOf(breaker) !== undefined
     const periodMs = isSuspect ? recheckMs.suspect : recheckMs.plain
     // All lists wake at the same multiples of the period. Otherwise a thousand full hosts would
     // cause a thousand passes a second.
     const recheckAtMs = (Math.floor(nowMs / periodMs) + 1) * periodMs
-    const probeAtMs = this.#breakers.explainWait(host, nowMs, route)?.untilMs ?? 0
+    const probeAtMs = this.#breakers.explainWait(breaker, nowMs, route)?.untilMs ?? 0
     // An open breaker admits nothing before its next probe, and that probe must not be late.
     if (probeAtMs <= nowMs) list.wakeAtMs = recheckAtMs
     else list.wakeAtMs = isSuspect ? Math.min(probeAtMs, recheckAtMs) : probeAtMs
     this.#awake.delete(list)
     this.#asleep.put(list)
-    this.#breakers.waiters.add(host, list.wake)
+    this.#breakers.waiters.add(breaker, list.wake)
   }
 
-  #remove(list: HostList): void {
+  #remove(list: WatchedList): void {
     this.#lists.delete(list.waitList)
     this.#awake.delete(list)
     this.#asleep.remove(list)
-    this.#breakers.waiters.delete(list.host, list.wake)
+    this.#breakers.waiters.delete(list.breaker, list.wake)
     this.lanes.leave(list.waitList)
   }
 }

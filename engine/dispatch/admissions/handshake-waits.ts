@@ -11,7 +11,7 @@ import { hostOfTask } from '#engine/shard/task-host'
 import { handshakeWaitList } from '#engine/dispatch/lanes/wait-list'
 import { idOf, isTooLateToStart, type TaskRecord } from '#machine'
 import { HostLanes, type HostTurns } from './host-lanes.ts'
-import type { Contender } from '../slots/lane-turns.ts'
+import type { LeadingShard } from '../slots/lane-turns.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
 
 /** The queue gains room although no attempt ends, so a shard with waiting tasks polls it. */
@@ -37,20 +37,24 @@ interface ColdHost {
 
 export class HandshakeWaits implements StartCondition {
   readonly #backlog: HandshakeBacklog
-  readonly #shard: Contender
+  readonly #shard: LeadingShard
   readonly #lanes: HostLanes
   readonly #wakeIn: (ms: number) => void
   readonly #hosts = new Map<string, ColdHost>()
   /** The hosts that have become warm, and whose tasks have not all been released yet. */
   readonly #warmed = new Set<ColdHost>()
-  /** The number of keys in `#hosts` at the last sweep, plus those added since. */
+  /** The number of keys in `#hosts` when it was last pruned, plus those added since. */
   #keyCount = 0
   /** The cold origins of the grants that are planned or proposed, by task key. */
   readonly #planned = new Map<string, string>()
   #nowMs = 0
   #isRemote = false
 
-  constructor({ backlog, turns }: NodeHandshakes, shard: Contender, wakeIn: (ms: number) => void) {
+  constructor(
+    { backlog, turns }: NodeHandshakes,
+    shard: LeadingShard,
+    wakeIn: (ms: number) => void,
+  ) {
     this.#wakeIn = wakeIn
     this.#backlog = backlog
     this.#shard = shard
@@ -121,8 +125,8 @@ export class HandshakeWaits implements StartCondition {
   release(limit: number): void {
     const due = this.#shard.due()
     this.#releaseWarmed(limit)
-    // A sweep visits every key, so it waits until half of them are stale.
-    if (this.#keyCount > 2 * this.waitingCount) this.#sweep()
+    // Pruning visits every key, so it waits until half of them are stale.
+    if (this.#keyCount > 2 * this.waitingCount) this.#prune()
     if (this.waitingCount === 0) return this.#lanes.leave(handshakeWaitList)
     this.#wakeIn(recheckMs)
     const room = Math.min(this.#backlog.room, releasedMax)
@@ -137,7 +141,7 @@ export class HandshakeWaits implements StartCondition {
     this.settleGrants()
     this.#lanes.leave(handshakeWaitList)
     for (const { keys } of this.#hosts.values()) keys.clear()
-    this.#sweep()
+    this.#prune()
   }
 
   /** Returns undefined if the task needs no handshake of this node. */
@@ -179,7 +183,7 @@ export class HandshakeWaits implements StartCondition {
   }
 
   /** Forgets the tasks that have left the wait list. A dead host never becomes warm. */
-  #sweep(): void {
+  #prune(): void {
     const due = this.#shard.due()
     this.#keyCount = 0
     for (const [origin, { keys, wake }] of this.#hosts) {

@@ -71,10 +71,10 @@ test("a former leader counts the attempts that still hold this node's connection
   const { number } = shard.read('app-0')
   const session = { isExecuting: (task: number) => task === number }
   shard.hosts.follow(session)
-  for (let count = 0; count < 3; count += 1) admissions.sweepAsFollower(shard.due(), session)
+  for (let count = 0; count < 3; count += 1) admissions.checkAsFollower(shard.due(), session)
   assert.equal(countRoom(), connectionCount - 1)
   // The shard is down, so the attempt's result is never recorded.
-  for (let count = 0; count < 2; count += 1) admissions.sweepAsFollower(shard.due(), finished)
+  for (let count = 0; count < 2; count += 1) admissions.checkAsFollower(shard.due(), finished)
   assert.equal(countRoom(), connectionCount)
 })
 
@@ -82,9 +82,9 @@ test("a former leader's breaker learns of timeouts that are recorded a moment la
   const { node, shard, admissions } = fillHost()
   shard.hosts.follow(executing)
   node.nowMs += 30_000
-  admissions.sweepAsFollower(undefined, finished)
+  admissions.checkAsFollower(undefined, finished)
   shard.end(shard.listRunning(), 'TIMED_OUT')
-  admissions.sweepAsFollower(shard.due(), finished)
+  admissions.checkAsFollower(shard.due(), finished)
   assert.equal(node.breakers.openHosts(node.nowMs).length, 1)
 })
 

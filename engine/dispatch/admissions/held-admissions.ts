@@ -40,7 +40,7 @@ interface Admission {
   readonly admission: HostAdmission
   readonly task: number
   /** A former leader has seen that the attempt is over. */
-  wasSwept?: boolean
+  wasSeenEnded?: boolean
 }
 
 type LeasedAdmission = Admission & { readonly token: number }
@@ -70,8 +70,8 @@ export class HeldAdmissions {
   }
 
   /** Takes an admission for a task whose grant is being planned. */
-  acquire(task: TaskRecord, host: string, route: string): void {
-    const admission = this.#breakers.enter(host, this.#options.monotonicMs(), route)
+  acquire(task: TaskRecord, breaker: string, route: string): void {
+    const admission = this.#breakers.enter(breaker, this.#options.monotonicMs(), route)
     if (admission === undefined) return
     this.outstanding.add(admission)
     this.#planned.set(task.key, { key: task.key, admission, task: task.number })
@@ -239,15 +239,15 @@ export class HeldAdmissions {
 
   /**
    * Frees the admissions that a former leader has kept, once their attempts have ended. It waits
-   * one sweep for the new leader to record a result, so that the breaker learns of timeouts.
+   * one check for the new leader to record a result, so that the breaker learns of timeouts.
    * Otherwise a hanging route would get all connections a second time. It waits no longer, because
    * the shard may be down.
    */
-  sweepAsFollower(due: DueTasks | undefined, session: RunningAttempts): void {
+  checkAsFollower(due: DueTasks | undefined, session: RunningAttempts): void {
     if (due !== undefined) this.settleAttempts(due)
     for (const one of this.#leased.filter(({ task, token }) => !session.isExecuting(task, token))) {
-      if (one.wasSwept) this.#drop(one)
-      one.wasSwept = true
+      if (one.wasSeenEnded) this.#drop(one)
+      one.wasSeenEnded = true
       this.#options.onRoom()
     }
   }

@@ -2,7 +2,7 @@
 // host's free connections go to the most urgent tasks of any shard (TURN-5). Without this, a shard
 // would always take back the admissions that its own attempts have just freed.
 
-import { type Contender, LaneTurns, type LaneSet } from '../slots/lane-turns.ts'
+import { type LeadingShard, LaneTurns, type LaneSet } from '../slots/lane-turns.ts'
 
 /** The turns at each host, or route of a host, for which tasks wait. A node's shards share them. */
 export type HostTurns = Map<string, LaneTurns>
@@ -14,7 +14,7 @@ interface Place {
 }
 
 export class HostLanes {
-  readonly #shard: Contender
+  readonly #shard: LeadingShard
   readonly #turns: HostTurns
   /** This shard's lane sets, keyed by wait list. */
   readonly #places = new Map<string, Place>()
@@ -29,7 +29,7 @@ export class HostLanes {
    */
   readonly #ahead = new Map<string, { waitList: string; priority: number; count: number }>()
 
-  constructor(shard: Contender, turns: HostTurns) {
+  constructor(shard: LeadingShard, turns: HostTurns) {
     this.#shard = shard
     this.#turns = turns
   }

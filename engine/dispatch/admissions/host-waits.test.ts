@@ -16,7 +16,7 @@ import { buildSoloLeader } from '#engine/testing/solo-leader'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { ExecutorSession } from '../executors/executor-session.ts'
 import type { LeaderScheduler } from '#engine/leader/leader-scheduler'
-import { concurrencyKeys, hostMovesPerPassMax, ResourceQueues } from './breaker-queues.ts'
+import { concurrencyKeys, hostMovesPerPassMax, BreakerQueues } from './breaker-queues.ts'
 
 const concurrency = 64
 const perHostMax = 4
@@ -30,7 +30,7 @@ interface Running {
 interface Fixture extends SoloShard {
   readonly scheduler: LeaderScheduler
   readonly breakers: CircuitBreakers
-  readonly hostQueues: ResourceQueues
+  readonly hostQueues: BreakerQueues
   /** The attempts in flight, in the order in which they started. */
   readonly running: Running[]
   readonly startedCount: () => number
@@ -59,8 +59,8 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
   const breakers = new CircuitBreakers({ concurrency, perHostMax: ofHost })
   const free = new CircuitBreakers({ concurrency: Infinity, perHostMax: Infinity })
   const common = { monotonicMs: () => clock.monotonicMs(), onRoom: () => {} }
-  const hostQueues = new ResourceQueues({ breakers, ...common })
-  const keys = new ResourceQueues({ breakers: free, of: concurrencyKeys, ...common })
+  const hostQueues = new BreakerQueues({ breakers, ...common })
+  const keys = new BreakerQueues({ breakers: free, of: concurrencyKeys, ...common })
   const scheduler = buildSoloLeader({
     handle,
     replica,
@@ -436,11 +436,11 @@ test('a wait list sleeps until an attempt to its host ends (LIMIT-36)', async (t
   await create(fixture, [...ids('a', 20), ...ids('b', 20)])
   await settle(fixture)
   fixture.scheduler.runPass()
-  assert.equal(fixture.scheduler.waitsForResources, false)
+  assert.equal(fixture.scheduler.waitsForBreakers, false)
   end(fixture, 'a', 'SUCCEEDED')
-  assert.equal(fixture.scheduler.waitsForResources, true)
+  assert.equal(fixture.scheduler.waitsForBreakers, true)
   await settle(fixture)
-  assert.equal(fixture.scheduler.waitsForResources, false)
+  assert.equal(fixture.scheduler.waitsForBreakers, false)
 })
 
 test('tasks that waited for a host start when the node leads again', async (t) => {

@@ -9,7 +9,7 @@ import { listIds, type WebhookFields } from '#engine/testing/memory-shard'
 import { createSoloLimits } from '#engine/testing/solo-limits'
 import { plainDefinition } from '#machine'
 import { apiCodec } from '#proto'
-import { takeBlockedFollowers } from './tasks-behind-refused.ts'
+import { takeTasksBehindRefused } from './tasks-behind-refused.ts'
 import { HostNode } from './testing/host-node.ts'
 
 const limited: WebhookFields = {
@@ -32,7 +32,7 @@ function createShard() {
   const answer = ({ permittedCount = 0, limit = Infinity } = {}): string[] => {
     const [permitted, refused] = [asking.slice(0, permittedCount), asking.slice(permittedCount)]
     const answered = { permitted, refused, asOfMs: node.nowMs }
-    return listIds([...takeBlockedFollowers({ ...parts, limits }, answered, limit)])
+    return listIds([...takeTasksBehindRefused({ ...parts, limits }, answered, limit)])
   }
   return { shard, answer }
 }

@@ -8,16 +8,16 @@ import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { TaskRecord } from '#machine'
 import type { AnsweredTasks } from '../limits/asking-tasks.ts'
 import { nameWaitList, type ShardLimits } from '../limits/shard-limits.ts'
-import type { ResourceQueues } from './breaker-queues.ts'
+import type { BreakerQueues } from './breaker-queues.ts'
 
 interface Shard {
   readonly due: DueTasks
-  readonly hosts: ResourceQueues
+  readonly hosts: BreakerQueues
   readonly limits: ShardLimits
 }
 
 /** Takes up to `limit` such tasks, one at a time and in their order. The caller must park each. */
-export function* takeBlockedFollowers(
+export function* takeTasksBehindRefused(
   { due, hosts, limits }: Shard,
   { refused, permitted, asOfMs }: AnsweredTasks,
   limit: number,

@@ -20,11 +20,11 @@ import { idleMs, TokenBucket } from '../scopes/token-bucket.ts'
  */
 const refillMsMin = 10
 /** Scopes at rest are forgotten above this count. */
-const sweepFrom = 1_000
+const pruneFrom = 1_000
 /** Above this count, idle buckets that are stored are forgotten too, and read when needed. */
 const cachedMax = 10_000
 /** Each new scope checks this many others, so that unused ones leave faster than new ones come. */
-const sweptPerScope = 3
+const prunedPerScope = 3
 /** At most this many changed buckets are stored with one answer, beside those of its permits. */
 const changesPerWriteMax = 1_000
 
@@ -66,7 +66,7 @@ export class Ledger {
   readonly #changed = new Set<LimitScope>()
   /** A scope that has got back more than it gave out. The next audit reports it. */
   #overpaid: LimitScope | undefined
-  #sweepCursor: Iterator<Balance, undefined> | undefined
+  #pruneCursor: Iterator<Balance, undefined> | undefined
 
   constructor(options: LedgerOptions) {
     this.#options = options
@@ -274,7 +274,7 @@ export class Ledger {
   #balanceOf(scope: LimitScope): Balance {
     const known = this.#balances.get(scope)
     if (known !== undefined) return known
-    if (this.#balances.size >= sweepFrom) this.#sweep()
+    if (this.#balances.size >= pruneFrom) this.#prune()
     const { view, sinceMs, term } = this.#options
     const bucket = new TokenBucket(sinceMs)
     // An earlier leader may just have spent the first token. A slow rate that cannot be stored yet
@@ -317,11 +317,11 @@ export class Ledger {
       this.#changed.add(scope)
   }
 
-  #sweep(): void {
-    for (let count = 0; count < sweptPerScope; count += 1) {
-      this.#sweepCursor ??= this.#balances.values()
-      const balance = this.#sweepCursor.next().value
-      if (balance === undefined) this.#sweepCursor = undefined
+  #prune(): void {
+    for (let count = 0; count < prunedPerScope; count += 1) {
+      this.#pruneCursor ??= this.#balances.values()
+      const balance = this.#pruneCursor.next().value
+      if (balance === undefined) this.#pruneCursor = undefined
       else if (this.#canForget(balance)) this.#balances.delete(balance.scope)
     }
   }

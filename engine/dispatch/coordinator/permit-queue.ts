@@ -181,8 +181,8 @@ export class PermitQueue {
       const heads = [...this.#open].flatMap(({ lines }) => lines.listHeads(clockMs))
       const head = this.#turns.choose(heads)
       if (head === undefined) return
-      const isCrowded = heads.some(({ turnMs }) => turnMs !== undefined)
-      const line = isCrowded ? this.#findOldestOfKey(head.line) : head.line
+      const hasUnnamedKeys = heads.some(({ turnMs }) => turnMs !== undefined)
+      const line = hasUnnamedKeys ? this.#findOldestOfKey(head.line) : head.line
       if (this.#setAsideIfBlocked(line)) continue
       this.#turns.charge(head, heads)
       const { lineSet } = line

@@ -29,7 +29,7 @@ export function requeue(ready: ReadyLanes, task: TaskRecord): void {
 export function computeParkedPosition(task: TaskRecord): QueuePosition {
   const { key, definition } = task
   const share = buildShare(qualifyQueue(key, definition.queue), buildDueExtra(task))
-  return { lane: definition.priority, share, home: laneOf(definition) }
+  return { lane: definition.priority, share, readyLane: laneOf(definition) }
 }
 
 export function buildShare(queue: string, extra: DueExtra | undefined): Share {

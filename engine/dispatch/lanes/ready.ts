@@ -24,7 +24,7 @@ export interface QueuePosition {
   readonly lane: number
   readonly share: Share
   /** The ready lane to which a parked key returns. It defaults to `lane`. */
-  readonly home?: number
+  readonly readyLane?: number
   /** Whether the key goes ahead of the others with its fairness key. */
   readonly isFirst?: boolean
 }
@@ -45,8 +45,8 @@ export class ReadyLanes {
   readonly #taken = new Map<string, string>()
   readonly #waitLists = new Map<string, Lanes>()
   readonly #namesByType: Partial<Record<WaitListType, Set<string>>> = {}
-  /** The `home` lane of each parked key. */
-  readonly #homes = new NumberColumn()
+  /** The `readyLane` of each parked key. */
+  readonly #readyLanes = new NumberColumn()
   /** Counts the ready keys in the `resumed` flows of each wait list. */
   readonly #resumedCounts = new Map<string, number>()
   #parkedCount = 0
@@ -173,7 +173,7 @@ export class ReadyLanes {
   }
 
   /** Moves a taken key to the wait list `name`. */
-  park(key: string, name: string, { lane, share, home = lane, isFirst }: QueuePosition): void {
+  park(key: string, name: string, { lane, share, readyLane = lane, isFirst }: QueuePosition): void {
     const from = this.releasedFrom(key)
     if (!this.#taken.delete(key)) {
       this.#strayKey = key
@@ -192,10 +192,10 @@ export class ReadyLanes {
     // Jobs take their turns in their lines.
     const parkedAs = atWork ? { ...noShare, origin } : share
     const id = this.ids.add(key)
-    this.memory.charge(id, key, home, share)
+    this.memory.charge(id, key, readyLane, share)
     // A key that returns to the same wait list has waited longest, so it goes first.
     waitList.queue(lane).add(id, parkedAs, isFirst || from === name)
-    this.#homes.set(id, home)
+    this.#readyLanes.set(id, readyLane)
   }
 
   /** Puts a key that is not queued yet directly on a wait list. */
@@ -259,10 +259,10 @@ export class ReadyLanes {
     const id = this.ids.find(key)
     const waitList = this.storage.places[id]?.flow.lane.waitList
     if (!waitList) return
-    const home = this.#homes.get(id)
+    const readyLane = this.#readyLanes.get(id)
     const { name, weight, flow } = this.#remove(id, key)
     const origin = buildNextOrigin(waitList, flow.origin)
-    this.add(key, home, { origin, key: name, weight })
+    this.add(key, readyLane, { origin, key: name, weight })
   }
 
   /** Takes a parked or ready key; returns whether it was either. */
@@ -299,10 +299,10 @@ export class ReadyLanes {
   reset(): string[] {
     for (const waitList of this.#waitLists.values()) {
       for (const id of waitList.listAll().reverse()) {
-        const [key, home] = [this.ids.keyOf(id), this.#homes.get(id)]
+        const [key, readyLane] = [this.ids.keyOf(id), this.#readyLanes.get(id)]
         const { name, weight, flow } = this.#remove(id, key)
         const origin = { type: 'queue', queue: queueOfOrigin(flow.origin) } as const
-        this.add(key, home, { origin, key: name, weight }, true)
+        this.add(key, readyLane, { origin, key: name, weight }, true)
       }
     }
     this.size = this.#lanes.size

@@ -125,7 +125,7 @@ test('a task that is deleted and created again does not start in the place of th
   const rig = await startAsking('a1')
   rig.remove('a1')
   rig.create('a1')
-  rig.asking.sweep()
+  rig.asking.prune()
   assert.deepEqual([rig.left, rig.due.readyCount], [['a1'], 0])
 })
 
@@ -198,7 +198,7 @@ test('tasks for another node wait together, but none outlasts the permit from it
   rig.create('free1')
   assert.deepEqual([askForReady(rig, true), rig.asking.isAwaitingAnswer], [0, false])
   await rig.pass()
-  rig.asking.sweep()
+  rig.asking.prune()
   assert.deepEqual([rig.asking.size, rig.coordinator.wanted, rig.permitted], [2, {}, []])
   rig.clock.stall(validMs)
   assert.deepEqual([await rig.runPass(0), rig.left], ['free1', ['a1']])

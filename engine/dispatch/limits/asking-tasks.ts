@@ -115,7 +115,7 @@ export class AskingTasks {
    * Lets go of the tasks whose records have changed, and of those whose permits have expired or no
    * longer cover their limits. Call it before each pass, which might take such a task again.
    */
-  sweep(): void {
+  prune(): void {
     if (this.size === 0) return
     const isOver = (held: AskingTask): boolean =>
       !this.#isUnchanged(held) || (held.state === 'permitted' && this.#lacksPermit(held))

@@ -64,7 +64,7 @@ const callShardTimeoutMs = 500
  * line without permits, since the same probably holds them back. Otherwise each task of a paused
  * backlog would cost a round trip to the coordinator. One that is not held back rejoins the line.
  */
-const followersMax = 100
+const releasedBehindMax = 100
 
 interface Leadership {
   readonly term: number
@@ -215,7 +215,7 @@ export class ShardLimits {
     this.#options.due().park(key, waitList, keepsPermit ? 'byAge' : undefined)
     if (line === undefined || keepsPermit) return
     // The rest of the line is held back too, and should not need a permit each to find that out.
-    for (let i = 0; i < followersMax; i += 1) this.waiting.releaseFirst(line)
+    for (let i = 0; i < releasedBehindMax; i += 1) this.waiting.releaseFirst(line)
   }
 
   answerReport(report: PermitReport): Promise<PermitAnswer> {

@@ -1,4 +1,4 @@
-// Sorts the tasks that wait for one thing, and describes them as heads for the rule in
+// Ranks the tasks that wait for one thing, and describes them as heads for the rule in
 // dispatch/lanes/turns.ts. The unit is a "line": tasks that differ only in their due times, so
 // that whatever holds back one of them holds back all. A line enters or leaves a set in
 // logarithmic time, however long it is. A shard's leader has a set for each queue and handler, and

@@ -1,5 +1,5 @@
 // Keeps a shard's due tasks in order while they wait for a worker or a limit. The lanes
-// keep them on their wait lists, and say when one leaves. This index sorts them into lines
+// keep them on their wait lists, and say when one leaves. This index divides them into lines
 // (line-set.ts), so that the leader can describe and choose them without reading their records.
 // Only a line is an object. Its tasks are rows of columns, under their ids in the lanes.
 
@@ -231,7 +231,7 @@ export class WaitingTasks {
     const { lanes } = this.#options.due()
     const origin = { type: 'queue', queue: line.queue } as const
     const share = { origin, key: line.key, weight: line.ownWeight }
-    const position = { lane: line.priority, share, home: line.account.lane, isFirst: true }
+    const position = { lane: line.priority, share, readyLane: line.account.lane, isFirst: true }
     for (const key of keys.reverse()) if (lanes.takeKey(key)) lanes.park(key, waitList, position)
   }
 

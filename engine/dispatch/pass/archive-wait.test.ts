@@ -12,7 +12,7 @@ function createWait() {
   const shard = new MemoryShard(time)
   const log = { isOn: true, appliedIndex: 10, archivedIndex: 9, wakeInMs: Infinity }
   const wait = new ArchiveWait({
-    archive: { isOn: () => log.isOn, demand: (index) => index <= log.archivedIndex },
+    archive: { isOn: () => log.isOn, requestUpTo: (index) => index <= log.archivedIndex },
     appliedIndex: () => log.appliedIndex,
     wakeIn: (ms) => (log.wakeInMs = ms),
   })

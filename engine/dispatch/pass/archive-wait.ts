@@ -18,7 +18,7 @@ export const archiveWaitMsMax = 10_000
  * Tasks that were changed within the same interval of this length share a wait list. Each pass
  * visits every list, so a bulk update must not create one for each task.
  */
-const slotMs = 250
+const periodMs = 250
 /** No event tells the leader of an upload, so it asks this often while a task waits. */
 const recheckMs = 50
 
@@ -28,7 +28,7 @@ export interface ShardArchive {
   /**
    * Returns whether the shard's log is archived up to `index`. If not, asks for an early upload.
    */
-  demand(index: number): boolean
+  requestUpTo(index: number): boolean
 }
 
 export interface ArchiveWaitOptions {
@@ -37,7 +37,7 @@ export interface ArchiveWaitOptions {
   readonly wakeIn: (ms: number) => void
 }
 
-interface Slot {
+interface Period {
   readonly untilMs: number
   /** The log index that must be archived. It covers all changes that led to `versions`. */
   index: number
@@ -48,45 +48,48 @@ interface Slot {
 export class ArchiveWait implements StartCondition {
   readonly types: readonly WaitListType[] = ['archive']
   private readonly options: ArchiveWaitOptions
-  /** The slots, keyed by wait list. A new leader has none, so it checks each waiting task again. */
-  private readonly slots = new Map<string, Slot>()
+  /**
+   * The periods, keyed by wait list. A new leader has none, so it checks each waiting task again.
+   */
+  private readonly periods = new Map<string, Period>()
 
   constructor(options: ArchiveWaitOptions) {
     this.options = options
   }
 
   get isInUse(): boolean {
-    return this.slots.size > 0
+    return this.periods.size > 0
   }
 
-  /** Drops the slots whose longest wait is over. Called before each scheduler pass. */
+  /** Drops the periods whose longest wait is over. Called before each scheduler pass. */
   expire(asOfMs: number): void {
-    for (const [name, { untilMs }] of this.slots) if (untilMs <= asOfMs) this.slots.delete(name)
+    for (const [name, { untilMs }] of this.periods) if (untilMs <= asOfMs) this.periods.delete(name)
   }
 
   waitListFor(task: TaskRecord, asOfMs: number): string | undefined {
     const { archive, appliedIndex } = this.options
     if (!mayRunAheadOfArchive(task) || !archive.isOn()) return undefined
-    const untilMs = task.updatedAtMs - (task.updatedAtMs % slotMs) + archiveWaitMsMax
+    const untilMs = task.updatedAtMs - (task.updatedAtMs % periodMs) + archiveWaitMsMax
     // A change dated far in the future was stamped by a leader with a wrong clock, so do not wait
     // for it.
     if (untilMs <= asOfMs || task.updatedAtMs > asOfMs + archiveWaitMsMax) return undefined
     const name = waitListKey({ type: 'archive', untilMs })
-    const slot = this.slots.get(name) ?? { untilMs, index: 0, versions: new Map() }
-    this.slots.set(name, slot)
+    const period = this.periods.get(name) ?? { untilMs, index: 0, versions: new Map() }
+    this.periods.set(name, period)
     // Only a new version raises the index. In a busy shard the log is always ahead of the archive,
     // so a released task would otherwise be parked again until its longest wait is over.
-    if (slot.versions.get(task.key) !== task.version) {
-      slot.versions.set(task.key, task.version)
-      slot.index = appliedIndex()
+    if (period.versions.get(task.key) !== task.version) {
+      period.versions.set(task.key, task.version)
+      period.index = appliedIndex()
     }
     return this.roomAt(name) > 0 ? undefined : name
   }
 
   roomAt(waitList: string): number {
     const { archive, wakeIn } = this.options
-    const slot = this.slots.get(waitList)
-    if (slot === undefined || !archive.isOn() || archive.demand(slot.index)) return Infinity
+    const period = this.periods.get(waitList)
+    if (period === undefined || !archive.isOn() || archive.requestUpTo(period.index))
+      return Infinity
     wakeIn(recheckMs)
     return 0
   }

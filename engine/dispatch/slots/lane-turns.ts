@@ -3,9 +3,9 @@
 // thing: its ready lanes, or one of its wait lists. A lane set has a lane for each priority.
 //
 // Shards plan their grants one after another, and not at all while an entry of theirs is in flight.
-// `Turns` therefore decides the priorities of the next starts in advance, as a row of tickets. A
-// shard that finds room for n starts uses those of the first n tickets that it has tasks for, and
-// leaves the remaining room to the others.
+// `Turns` therefore plans the priorities of the next starts in advance. A shard that finds room for
+// n starts uses those of the first n planned starts that it has tasks for, and leaves the remaining
+// room to the others.
 //   TURN-5. The shards of a node share its slots and each host's connections by TURN-1 and TURN-2.
 //   TURN-6. Within a priority, a lane set that has had no start for a while goes before the others.
 
@@ -15,7 +15,7 @@ import { type Head, Turns } from '#engine/dispatch/lanes/turns'
 import type { TaskRecord } from '#machine'
 
 /** The leader of a shard, as the other shards of its node see it. */
-export interface Contender {
+export interface LeadingShard {
   readonly due: () => DueTasks
   readonly agingMsOf: (task: TaskRecord) => number
   /** Returns false if the shard cannot grant leases, so that no room must be left for it. */
@@ -23,16 +23,16 @@ export interface Contender {
 }
 
 export interface LaneSet {
-  readonly shard: Contender
+  readonly shard: LeadingShard
   /** The wait list, or '' for the ready lanes. */
   readonly waitList: string
   /** For each lane in use, the monotonic time since which it has waited for a start. */
   readonly sinceMs: Map<number, number>
 }
 
-interface Ticket {
+interface PlannedStart {
   readonly lane: number
-  /** The ticket is ahead of more urgent tasks because of aging. */
+  /** The planned start is ahead of more urgent tasks because of aging. */
   readonly isAged: boolean
 }
 
@@ -52,12 +52,12 @@ const headTtlMs = 100
 export class LaneTurns {
   readonly laneSets = new Set<LaneSet>()
   /** The priority of each `namespace/queue` whose blocked backlog is being parked (TURN-7). */
-  readonly sorting = new Map<string, number>()
+  readonly blockedBacklogs = new Map<string, number>()
   /** The slots that those queues' tasks have held in vain since the last turn. */
   refusedCount = 0
   readonly #turns = new Turns()
   readonly #heads = new Map<number, { readonly head: Head; readonly untilMs: number }>()
-  #tickets: Ticket[] = []
+  #plannedStarts: PlannedStart[] = []
 
   /** Returns whether tasks of more than one priority are waiting. It reads no task. */
   hasSeveralLanes(): boolean {
@@ -85,13 +85,13 @@ export class LaneTurns {
    */
   deal(own: LaneSet, room: number, nowMs: number, limit = room): number[] {
     const waiting = this.#countWaiting(own, nowMs)
-    this.#issueTickets(waiting, room, nowMs)
+    this.#planStarts(waiting, room, nowMs)
     const claims: { skipped: number; wanted: number }[] = []
     for (const lane of own.sinceMs.keys()) {
       claims[lane] = { skipped: this.#countOverdue(own, lane, nowMs), wanted: sizeOf(own, lane) }
     }
     const lanes: number[] = []
-    this.#tickets = this.#tickets.filter(({ lane }, at) => {
+    this.#plannedStarts = this.#plannedStarts.filter(({ lane }, at) => {
       const claim = claims[lane]
       if (claim === undefined || at >= room || lanes.length >= limit) return true
       if ((claim.skipped -= 1) >= 0 || (claim.wanted -= 1) < 0) return true
@@ -135,32 +135,32 @@ export class LaneTurns {
     return count
   }
 
-  /** Extends the row to `room` tickets. `left` is reduced to the tasks that have no ticket. */
-  #issueTickets(left: Map<number, number>, room: number, nowMs: number): void {
-    const claim = ({ lane }: Ticket): boolean => {
+  /** Plans starts until there are `room`. `left` is reduced to the tasks that have none. */
+  #planStarts(left: Map<number, number>, room: number, nowMs: number): void {
+    const claim = ({ lane }: PlannedStart): boolean => {
       const count = left.get(lane) ?? 0
       if (count > 1) left.set(lane, count - 1)
       else left.delete(lane)
       return count > 0
     }
-    // A ticket lapses if its task has gone, or if a more urgent task has arrived since. An aged
-    // ticket stays, because its turn is already counted. If it lapsed whenever the urgent shard
-    // looked first, the aged tasks would never start (TURN-2).
-    const valid = this.#tickets.filter(claim)
+    // A planned start lapses if its task has gone, or if a more urgent task has arrived since. An
+    // aged planned start stays, because its turn is already counted. If it lapsed whenever the
+    // urgent shard looked first, the aged tasks would never start (TURN-2).
+    const valid = this.#plannedStarts.filter(claim)
     const top = Math.max(...left.keys())
-    this.#tickets = []
-    for (const ticket of valid) {
-      if (ticket.isAged || ticket.lane >= top) this.#tickets.push(ticket)
-      else left.set(ticket.lane, (left.get(ticket.lane) ?? 0) + 1)
+    this.#plannedStarts = []
+    for (const start of valid) {
+      if (start.isAged || start.lane >= top) this.#plannedStarts.push(start)
+      else left.set(start.lane, (left.get(start.lane) ?? 0) + 1)
     }
-    while (this.#tickets.length < room && left.size > 0) {
-      const ticket = this.#chooseTicket([...left.keys()], nowMs)
-      claim(ticket)
-      this.#tickets.push(ticket)
+    while (this.#plannedStarts.length < room && left.size > 0) {
+      const start = this.#chooseStart([...left.keys()], nowMs)
+      claim(start)
+      this.#plannedStarts.push(start)
     }
   }
 
-  #chooseTicket(lanes: readonly number[], nowMs: number): Ticket {
+  #chooseStart(lanes: readonly number[], nowMs: number): PlannedStart {
     const top = Math.max(...lanes)
     if (lanes.length === 1) return { lane: top, isAged: false }
     const heads = lanes.map((lane) => this.#describeLane(lane, nowMs))

@@ -125,7 +125,7 @@ function sortBacklog() {
     return !task.key.includes('news')
   }
   const takeBelow = (unusedCount: number): string[] => {
-    shard.lanes.takeBelowSorting(unusedCount, time.nowMs, admit)
+    shard.lanes.takeBelowBacklogs(unusedCount, time.nowMs, admit)
     return read.splice(0)
   }
   const takeAfterRefusals = (slots: number): string[] => {
@@ -137,7 +137,7 @@ function sortBacklog() {
 
 test('other queues get half of the slots that a blocked backlog leaves unused (TURN-7)', () => {
   const { shard, blocked, takeBelow } = sortBacklog()
-  shard.lanes.noteSorting(blocked)
+  shard.lanes.noteBlocked(blocked)
   assert.deepEqual(takeBelow(6), ['other-0', 'other-1', 'other-2'])
   takeBelow(0)
   assert.deepEqual(takeBelow(6), [], 'the urgent tasks have filled the slots meanwhile')
@@ -147,7 +147,7 @@ test('a second blocked backlog hides no lower priority, and keeps its own order 
   const { shard, blocked, takeBelow } = sortBacklog()
   shard.create('news', 500, { priority: 5, queue: 'news' })
   shard.create('news-plain', 5, { queue: 'news' })
-  shard.lanes.noteSorting(blocked)
+  shard.lanes.noteBlocked(blocked)
   const read = takeBelow(6)
   assert.ok(read.length < 50, `${read.length} tasks were read`)
   assert.deepEqual(read.slice(-3), ['other-0', 'other-1', 'other-2'])

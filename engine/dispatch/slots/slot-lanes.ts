@@ -7,7 +7,7 @@
 
 import { isLoadingTimers } from '#engine/shard/due-index-loader'
 import { qualifyQueue, type TaskRecord } from '#machine'
-import { type Contender, LaneTurns, type LaneSet } from './lane-turns.ts'
+import { type LeadingShard, LaneTurns, type LaneSet } from './lane-turns.ts'
 
 /**
  * A lower lane may hold a blocked backlog too, as when two campaigns are resumed at once. Reading
@@ -24,7 +24,7 @@ export class SlotLanes {
   /** The lanes of the tasks that were taken since `begin`. */
   #dealt: number[] = []
 
-  constructor(shard: Contender, turns = new LaneTurns()) {
+  constructor(shard: LeadingShard, turns = new LaneTurns()) {
     this.#turns = turns
     this.#laneSet = { shard, waitList: '', sinceMs: new Map() }
   }
@@ -65,17 +65,17 @@ export class SlotLanes {
   }
 
   /** Notes the tasks on which a pass has spent its time instead of filling its slots. */
-  noteSorting(parked: readonly TaskRecord[]): void {
-    const { sorting } = this.#turns
+  noteBlocked(parked: readonly TaskRecord[]): void {
+    const { blockedBacklogs } = this.#turns
     for (const { key, definition } of this.#isContested ? parked : []) {
       const queue = qualifyQueue(key, definition.queue)
-      sorting.set(queue, Math.max(definition.priority, sorting.get(queue) ?? 0))
+      blockedBacklogs.set(queue, Math.max(definition.priority, blockedBacklogs.get(queue) ?? 0))
     }
   }
 
   /** Notes tasks that have held slots in vain, because the coordinator refused them. */
   noteRefused(refused: readonly TaskRecord[]): void {
-    this.noteSorting(refused)
+    this.noteBlocked(refused)
     this.#turns.refusedCount += refused.length
   }
 
@@ -88,29 +88,29 @@ export class SlotLanes {
   takeAfterRefusals(slots: number, asOfMs: number, admit: (task: TaskRecord) => boolean): void {
     const unusedCount = Math.min(slots, this.#turns.refusedCount)
     this.#turns.refusedCount = 0
-    if (unusedCount > 0) this.takeBelowSorting(unusedCount, asOfMs, admit)
+    if (unusedCount > 0) this.takeBelowBacklogs(unusedCount, asOfMs, admit)
   }
 
   /**
    * Takes tasks from below the backlogs that any shard is sorting, for the slots that the turn has
    * left unused (TURN-7). `admit` returns whether a task may start, and parks it otherwise.
    */
-  takeBelowSorting(
+  takeBelowBacklogs(
     unusedCount: number,
     asOfMs: number,
     admit: (task: TaskRecord) => boolean,
   ): void {
-    const { sorting } = this.#turns
-    if (sorting.size === 0) return
+    const { blockedBacklogs } = this.#turns
+    if (blockedBacklogs.size === 0) return
     // Once the urgent tasks fill the slots, or have all been read, priorities are strict again.
-    if (unusedCount === 0 || !this.#isContested) return sorting.clear()
+    if (unusedCount === 0 || !this.#isContested) return blockedBacklogs.clear()
     const due = this.#laneSet.shard.due()
-    const top = Math.max(...sorting.values())
+    const top = Math.max(...blockedBacklogs.values())
     // The other half stays free for the urgent tasks that the next passes may find able to start.
     let room = Math.floor(unusedCount / 2)
     for (const lane of due.lanesInUse().filter((one) => one < top)) {
       // A task must not take a permit or a connection from an unread, more urgent one of its queue.
-      const isWanted = (queue: string): boolean => (sorting.get(queue) ?? 0) <= lane
+      const isWanted = (queue: string): boolean => (blockedBacklogs.get(queue) ?? 0) <= lane
       const parked: TaskRecord[] = []
       while (
         room > 0 &&
@@ -122,7 +122,7 @@ export class SlotLanes {
         if (admit(task)) room -= 1
         else parked.push(task)
       }
-      if (parked.length === parkedPerLaneMax) this.noteSorting(parked)
+      if (parked.length === parkedPerLaneMax) this.noteBlocked(parked)
     }
   }
 

@@ -18,14 +18,14 @@ export const scanIntervalMs = 250
 /** The maximum number of tasks that one log entry expires. */
 export const missedPerEntryMax = 256
 /** Tasks that no longer wait are forgotten at this count, and then whenever it has doubled. */
-const sweepFrom = 4_096
+const pruneFrom = 4_096
 
 export class MissedStarts {
   private readonly options: Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'>
   /** Each timer fires just after a deadline on the shard clock. */
   private readonly deadlines = new TimingWheel()
   private scanAtMs = 0
-  private sweepAt = sweepFrom
+  private pruneAt = pruneFrom
 
   constructor(options: MissedStarts['options']) {
     this.options = options
@@ -36,9 +36,9 @@ export class MissedStarts {
     const deadlineMs = computeLatestStartMs(task, due.machine.level)
     if (deadlineMs === Infinity) return
     // Nearly every retry has a deadline that is days away, and finds a worker long before it.
-    if (this.deadlines.size >= this.sweepAt) {
-      this.deadlines.sweep(({ key }) => due.lanes.waitListOf(key) === undefined)
-      this.sweepAt = Math.max(sweepFrom, 2 * this.deadlines.size)
+    if (this.deadlines.size >= this.pruneAt) {
+      this.deadlines.prune(({ key }) => due.lanes.waitListOf(key) === undefined)
+      this.pruneAt = Math.max(pruneFrom, 2 * this.deadlines.size)
     }
     this.setDeadline(task.key, deadlineMs, task.number)
   }

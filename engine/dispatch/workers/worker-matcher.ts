@@ -14,7 +14,7 @@ import { createHeadChooser, isOldOrder } from '../old-peers/old-gateways.ts'
 import { type Command, isTooLateToStart, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
 import { AttemptTimeouts } from './attempt-timeouts.ts'
 import { CallQueue, buildRedirectError, type PendingCall } from '../pass/call-queue.ts'
-import type { ResourceQueues } from '../admissions/breaker-queues.ts'
+import type { BreakerQueues } from '../admissions/breaker-queues.ts'
 import type { ShardLimits } from '../limits/shard-limits.ts'
 import { pauseCondition, StartConditions } from '../pass/start-conditions.ts'
 import type { TimeSlice } from '../pass/time-slice.ts'
@@ -67,18 +67,18 @@ export interface WorkerMatcherOptions extends LeaderContext {
    * Holds back the tasks of a concurrency key (such as one customer's tasks) after an attempt with
    * that key has signalled overload. If this is absent, such signals do not delay other tasks.
    */
-  readonly keys?: ResourceQueues
+  readonly keys?: BreakerQueues
   /** Returns a uniform random number in [0, 65536), which is used as the jitter of a retry. */
   readonly random: () => number
 }
 
 /** The tasks that have been taken out of their lines for one order. */
-interface Reservation {
+interface FilledOrder {
   readonly order: WorkOrder
   readonly tasks: readonly WaitingTask[]
 }
 
-type LeaseCall = PendingCall<readonly Reservation[], TaskRecord[]>
+type LeaseCall = PendingCall<readonly FilledOrder[], TaskRecord[]>
 type TouchCall = PendingCall<TouchWorkRequest, TouchWorkAnswer>
 
 export class WorkerMatcher {
@@ -194,24 +194,24 @@ export class WorkerMatcher {
     const rows = this.options.rows?.()
     const picker = new TaskPicker({ ...parts, rows, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
-    const reservations = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
+    const filled = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
     announcer.isPassingOver = false
-    for (const { order, tasks } of reservations) {
+    for (const { order, tasks } of filled) {
       const mayBePoll = order.isPoll === true || isOldOrder(order)
       if (mayBePoll && tasks[0] !== undefined) announcer.notePolled(tasks[0].line.queue, order)
     }
     let loadMs = 0
     if (rows?.isCold === true) {
       const fromMs = this.options.clock.monotonicMs()
-      const keys = reservations.flatMap((one) => one.tasks.map(({ key }) => key))
+      const keys = filled.flatMap((one) => one.tasks.map(({ key }) => key))
       await rows.loadTasks(keys, 'soon')
       loadMs = this.options.clock.monotonicMs() - fromMs
     }
-    const tasks = await this.leaseReserved(reservations, timeoutMs - loadMs)
+    const tasks = await this.leaseReserved(filled, timeoutMs - loadMs)
     const { passedOver } = picker
     const waived = tasks.filter((task) => unreadable.mayIgnoreFields(task))
     // Older gateways take a short answer to mean that nothing else waits, unless it is marked.
-    const isCut = picker.isCut || tasks.length < reservations.flatMap((one) => one.tasks).length
+    const isCut = picker.isCut || tasks.length < filled.flatMap((one) => one.tasks).length
     return {
       ...announcer.announce(interests),
       tasks,
@@ -254,7 +254,7 @@ export class WorkerMatcher {
 
   /** Gets the permits of the reserved tasks, and leases those that have them. */
   private async leaseReserved(
-    all: readonly Reservation[],
+    all: readonly FilledOrder[],
     timeoutMs: number,
   ): Promise<TaskRecord[]> {
     const { limits } = this.options
@@ -263,14 +263,14 @@ export class WorkerMatcher {
     if (asking.length > 0) await limits.permits?.ask(asking)
     const refused = new Set(asking.filter(needsPermit))
     for (const task of refused) this.putBack(task)
-    const reservations = all
+    const filled = all
       .map(({ order, tasks }) => ({ order, tasks: tasks.filter((task) => !refused.has(task)) }))
       .filter(({ tasks }) => tasks.length > 0)
-    if (reservations.length === 0) return []
+    if (filled.length === 0) return []
     try {
-      return await this.enqueue(this.leases, reservations, timeoutMs)
+      return await this.enqueue(this.leases, filled, timeoutMs)
     } catch (error) {
-      for (const { tasks } of reservations) for (const task of tasks) this.putBack(task)
+      for (const { tasks } of filled) for (const task of tasks) this.putBack(task)
       throw error
     }
   }

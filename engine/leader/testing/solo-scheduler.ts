@@ -33,7 +33,7 @@ export interface Fixture extends SoloShard {
   readonly succeed: (position: number) => void
   /** Returns the number of executor slots that are reserved now. */
   readonly taken: () => number
-  /** The number of slots that each reservation asked for. */
+  /** The number of slots that each call of `reserve` asked for. */
   readonly asked: number[]
   /** Returns the number of log entries proposed so far. */
   readonly proposed: () => number

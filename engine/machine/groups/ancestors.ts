@@ -1,7 +1,7 @@
 // Walks the links of a task family, which is a root task and all its descendants. It finds a task's
-// ancestors, and decides whether another task still needs its record. A task's followers are the
+// ancestors, and decides whether another task still needs its record. A task's successors are the
 // siblings that run after it.
-//   GROUP-4. A task's record is kept while an ancestor is unfinished or FAILED, while a follower
+//   GROUP-4. A task's record is kept while an ancestor is unfinished or FAILED, while a successor
 //       may still read its result, and while the task or an ancestor has unfinished children.
 
 import { groupBarrierOf } from '../records/family-records.ts'
@@ -49,7 +49,7 @@ export function hasCancelledAncestor(tasks: Relatives, task: TaskRecord): boolea
 
 /**
  * Returns the task that prevents the removal of this task's record, if there is one. It may be the
- * task itself, an ancestor or a follower (GROUP-4).
+ * task itself, an ancestor or a successor (GROUP-4).
  */
 export function findRemovalBlocker(tasks: Relatives, task: TaskRecord): TaskRecord | undefined {
   const family = task.extra?.family
@@ -60,8 +60,8 @@ export function findRemovalBlocker(tasks: Relatives, task: TaskRecord): TaskReco
   )
   const { link } = family
   if (ancestor !== undefined || link === undefined || task.state !== 'COMPLETED') return ancestor
-  const followers = link.followers.map((key) => readChild(tasks, key, link.parentNumber))
-  return followers.find((follower) => follower !== undefined && mayStillRun(follower))
+  const successors = link.followers.map((key) => readChild(tasks, key, link.parentNumber))
+  return successors.find((successor) => successor !== undefined && mayStillRun(successor))
 }
 
 export function mayStillRun(task: TaskRecord): boolean {

@@ -108,8 +108,8 @@ function forEachWaiter(
   const link = task.extra?.family?.link
   if (link === undefined) return
   for (const key of link.followers) {
-    const follower = readChild(state.tasks, key, link.parentNumber)
-    if (follower !== undefined) visit(follower, 'before')
+    const successor = readChild(state.tasks, key, link.parentNumber)
+    if (successor !== undefined) visit(successor, 'before')
   }
   const parent = parentOf(state.tasks, task)
   if (parent !== undefined) visit(parent, link.stage)

@@ -94,7 +94,7 @@ testRule("a member's redrive does not undo a timeout", 'waits', 'WAIT_TIMEOUT', 
   return shard.stateOf('root')
 })
 
-testRule("a follower outlasts its parent's timeout", 'WAIT_TIMEOUT', 'RUNNING', (shard) => {
+testRule("a successor outlasts its parent's timeout", 'WAIT_TIMEOUT', 'RUNNING', (shard) => {
   shard.group([child('a'), child('b', { after: ['n/a'] })])
   shard.advance(2 * strict.timeoutMs)
   shard.run('a')

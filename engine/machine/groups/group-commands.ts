@@ -1,7 +1,7 @@
 // Applies the commands that create child tasks. CreateGroup creates a group, a parent that waits
 // for its children before it runs. AddChildren adds children to a group, or to a task whose running
 // attempt starts them. The parent counts its children in a barrier, which is sealed once all have
-// been added. A child may run after some siblings, its predecessors, and is then their follower.
+// been added. A child may run after some siblings, its predecessors, and is then their successor.
 //   GROUP-5. A command adds all of its children or none. A child that already exists under its name
 //       is treated as a repeated request.
 //   GROUP-6. A child follows only siblings that were added before it, so there are no cycles.
@@ -203,7 +203,7 @@ function insertChildren(
   const grown: Barrier = { ...barrier, unfinished, state: seals ? 'SEALED' : 'OPEN' }
   amendFamily(state, parent, { [stage]: grown, lastChild: previous, edgeCount })
   // End waits only after all children are linked. Ending a wait can fail a child, and its end is
-  // processed later. A follower that was linked in between would count that failure twice.
+  // processed later. A successor that was linked in between would count that failure twice.
   for (const waiter of [...waiters, parent]) endWaitIfComplete(state, waiter)
   return { ...ok(parent.version), changedCount: fresh.length }
 }
@@ -234,7 +234,7 @@ function rankChild(state: State, { after }: NewChild, depth: number): number {
 }
 
 /**
- * Registers the child as a follower of each of its predecessors. Returns the child's barrier and
+ * Registers the child as a successor of each of its predecessors. Returns the child's barrier and
  * the predecessors' names.
  */
 function linkPredecessors(
@@ -247,7 +247,7 @@ function linkPredecessors(
   }
   // Children continue after their parent has timed out, so this wait must outlast the parent's.
   const parentMs = Math.max(barrier.timeoutMs, waitDeadlineMs(definition, barrier) - nowMs(state))
-  const outlasts = isRuleActive(state, 'followersOutlastParents')
+  const outlasts = isRuleActive(state, 'successorsOutlastParents')
   const timeoutMs = parentMs + (outlasts ? limits.waitTimeoutMsDefault : 0)
   const policy = { toleratedFailures: child.runsIfFailed ? -1 : 0, timeoutMs }
   let before: Barrier = { ...newBarrier(state, policy), state: 'SEALED' }

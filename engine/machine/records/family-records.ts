@@ -77,7 +77,7 @@ export interface Link {
   /** The names of the child's predecessors: the siblings that it runs after. */
   readonly after: readonly string[]
   /** The keys of the siblings that run after this child. */
-  readonly followers: readonly string[]
+  readonly followers: readonly string[] // released name
   /**
    * The task's position in dependency order. A task has a lower rank than all tasks that it waits
    * for, and a root counts as 0. The rank never changes. It is absent in children that were added

@@ -32,7 +32,7 @@ const bounds = {
   leasesLostPerEntryMax: 2,
   cleanTasksMax: 6,
   cleanRecordsMax: 6,
-  sweepFromTimers: 12,
+  pruneFromTimers: 12,
 }
 const entriesPerSeed = 160
 

@@ -35,13 +35,13 @@ export class Timers {
   readonly accounts: TaskAccounts = new TaskAccounts()
   #loadedUntilMs = 0
   #boundMs = 0
-  readonly #sweepFrom: number
-  readonly #sweepAt = new Map<TimingWheel, number>()
+  readonly #pruneFrom: number
+  readonly #pruneAt = new Map<TimingWheel, number>()
 
-  constructor(sweepFromTimers: number) {
-    this.#sweepFrom = sweepFromTimers
+  constructor(pruneFromTimers: number) {
+    this.#pruneFrom = pruneFromTimers
     for (const wheel of [this.fire, this.expiry, this.removal]) {
-      this.#sweepAt.set(wheel, sweepFromTimers)
+      this.#pruneAt.set(wheel, pruneFromTimers)
     }
   }
 
@@ -118,8 +118,8 @@ export class Timers {
     this.#withheld = undefined
     this.accounts.endReload()
     smaller.moveTo(wheel)
-    this.#sweepAt.delete(this.fire)
-    this.#sweepAt.set(wheel, Math.max(2 * wheel.size, this.#sweepFrom))
+    this.#pruneAt.delete(this.fire)
+    this.#pruneAt.set(wheel, Math.max(2 * wheel.size, this.#pruneFrom))
     this.fire = wheel
   }
 
@@ -142,19 +142,19 @@ export class Timers {
 
   endLoad(): void {
     this.#loadedUntilMs = this.#boundMs
-    // Loaded timers are not stale, and sweeping a million of them would block the node.
-    this.#sweepAt.set(this.fire, Math.max(2 * this.fire.size, this.#sweepFrom))
+    // Loaded timers are not stale, and pruning a million of them would block the node.
+    this.#pruneAt.set(this.fire, Math.max(2 * this.fire.size, this.#pruneFrom))
   }
 
   /**
    * Drops the stale timers of each wheel that has doubled in size. They accumulate because a task
    * that changes leaves its old timer behind.
    */
-  sweep(isStale: (row: DueRow) => boolean): void {
-    for (const [wheel, size] of this.#sweepAt) {
+  prune(isStale: (row: DueRow) => boolean): void {
+    for (const [wheel, size] of this.#pruneAt) {
       if (wheel.size <= size || this.#loadedUntilMs < this.#boundMs) continue
-      wheel.sweep(isStale)
-      this.#sweepAt.set(wheel, Math.max(2 * wheel.size, this.#sweepFrom))
+      wheel.prune(isStale)
+      this.#pruneAt.set(wheel, Math.max(2 * wheel.size, this.#pruneFrom))
     }
   }
 

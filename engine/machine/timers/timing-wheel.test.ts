@@ -128,7 +128,7 @@ function playStep(play: Play): void {
   }
   if (prng.chance({ numerator: 1, denominator: 40 })) {
     const isStale = (timer: DueRow): boolean => timer.number % 3 === 0
-    wheel.sweep(isStale)
+    wheel.prune(isStale)
     model.rows = model.rows.filter((timer) => !isStale(timer))
   }
 }

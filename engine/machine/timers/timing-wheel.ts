@@ -1,5 +1,5 @@
 // Hierarchical timing wheel for the timers of the near future, stored in one flat array at 24 bytes
-// each, plus their keys. Cancellation is lazy: a stale timer stays until it is popped or swept,
+// each, plus their keys. Cancellation is lazy: a stale timer stays until it is popped or pruned,
 // and the caller checks each popped timer against its record.
 //
 //   level 0    256 slots of     1 ms     A timer sits on the level of the highest digit in
@@ -183,7 +183,7 @@ export class TimingWheel {
   }
 
   /** Drops every timer for which `isStale` returns true. This visits all timers. */
-  sweep(isStale: (row: DueRow) => boolean): void {
+  prune(isStale: (row: DueRow) => boolean): void {
     this.#dropWhere((timer) => isStale(this.#buildRow(timer)))
   }
 

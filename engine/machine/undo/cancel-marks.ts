@@ -28,12 +28,12 @@ export function clearCancelMark(state: State, task: TaskRecord): void {
   if (task.extra?.cancelMark !== undefined) amendCancelMark(state, task, undefined)
 }
 
-/** Lists the tasks that cannot run without this record: its ancestors and its followers. */
+/** Lists the tasks that cannot run without this record: its ancestors and its successors. */
 export function listDependents(tasks: Relatives, task: TaskRecord): TaskRecord[] {
   const link = task.extra?.family?.link
   if (link === undefined) return []
-  const followers = link.followers.flatMap((key) => readChild(tasks, key, link.parentNumber) ?? [])
-  return [...ancestorsOf(tasks, task), ...followers]
+  const successors = link.followers.flatMap((key) => readChild(tasks, key, link.parentNumber) ?? [])
+  return [...ancestorsOf(tasks, task), ...successors]
 }
 
 /** Tells the marked tasks that need this record that it is being removed (1), or is back (-1). */

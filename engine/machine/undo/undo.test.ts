@@ -126,7 +126,7 @@ for (const toleratedFailures of [1, 2]) {
   })
 }
 
-test('UNDO-2: a follower whose wait was ended by the cancel waits again', () => {
+test('UNDO-2: a successor whose wait was ended by the cancel waits again', () => {
   const { shard, apply } = setUp()
   shard.group([child('a'), child('b', { after: ['n/a'], runsIfFailed: true })])
   apply(cancel, 'a', 'b')

@@ -13,7 +13,7 @@ import { createPort, type PortSecurity } from '#engine/cluster/tls/secure-port'
  * Idle connections are closed when the port is this full. A TLS connection takes a moment to close,
  * and the rest of the port is for those that arrive meanwhile.
  */
-const crowdedShare = 0.98
+const nearlyFullShare = 0.98
 /**
  * The time that a client has to send the headers. It counts from connecting, or from the first byte
  * of a later request.
@@ -70,7 +70,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     socket.setKeepAlive(true, probeAfterMs)
-    if (sockets.size >= crowdedShare * listener.maxConnections) server.closeIdleConnections()
+    if (sockets.size >= nearlyFullShare * listener.maxConnections) server.closeIdleConnections()
   })
   await new Promise<void>((resolve, reject) => {
     listener.once('error', reject)

@@ -37,7 +37,7 @@ const egressLimits = {
   /** A peer that has left an offer unanswered gets no retries for this long. */
   silentMs: 30_000,
   /** An attempt that no peer has room for waits this long before it is given back. */
-  crowdedMs: 500,
+  beforeReleaseMs: 500,
   /** Two offers and the wait for a connection must fit into the lease's ten spare seconds. */
   offerMs: 2_000,
   /** A relayed try may use this much of those seconds. It needs a quarter of its timeout. */
@@ -172,9 +172,9 @@ export class EgressFailover {
   }
 
   /** Forgets old trouble. Without any, an attempt does not have to work out its destination. */
-  sweep(): void {
-    this.reachability.sweep()
-    this.#lateMoves.sweep()
+  prune(): void {
+    this.reachability.prune()
+    this.#lateMoves.prune()
     if (this.reachability.isEmpty) this.#givenAway.clear()
   }
 
@@ -270,7 +270,7 @@ export class EgressFailover {
       if (await this.#queueAtPeer(trip.sending, move, fullPeers)) return this.#buildRelease()
       mustRelease = true
     }
-    if (mustRelease) await pause(this.#options.clock, egressLimits.crowdedMs)
+    if (mustRelease) await pause(this.#options.clock, egressLimits.beforeReleaseMs)
     return mustRelease || trip.isCut ? this.#buildRelease() : undefined
   }
 

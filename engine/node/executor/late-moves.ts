@@ -48,7 +48,7 @@ export class LateMoves {
     return waitMs
   }
 
-  sweep(): void {
+  prune(): void {
     for (const [scope, atMs] of this.#nextMoveAtMs)
       if (atMs < this.#clock.monotonicMs()) this.#nextMoveAtMs.delete(scope)
   }

@@ -123,7 +123,7 @@ export class Reachability {
     return known
   }
 
-  sweep(): void {
+  prune(): void {
     const oldestMs = this.#clock.monotonicMs() - forgetMs
     for (const [name, { notedAtMs }] of this.#destinations)
       if (notedAtMs < oldestMs) this.#destinations.delete(name)

@@ -81,7 +81,7 @@ export class RelayDesk {
     return { isRunning: report === undefined, report, nowMs: clock.monotonicMs() }
   }
 
-  sweep(): void {
+  prune(): void {
     const nowMs = this.#options.clock.monotonicMs()
     for (const [ticket, { polledMs, running }] of this.#relays) {
       if (nowMs - polledMs < relayLimits.abandonedMs) continue

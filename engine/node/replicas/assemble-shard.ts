@@ -89,7 +89,7 @@ export function assembleShard(
   const { waiting, overflow } = createLines(shared, replica, requestPass)
   const parts = { waiting, overflow, requestPass }
   const limits = shared.limits.createShardLimits(raftGroup, replica, proposer, parts)
-  const { hosts, keys } = shared.limits.createResourceQueues(raftGroup)
+  const { hosts, keys } = shared.limits.createBreakerQueues(raftGroup)
   const sources = createWorkSources(shared, handle, replica, { ...parts, wakeAt, limits, keys })
   const scheduler = new LeaderScheduler({
     ...sources,

@@ -80,7 +80,7 @@ export class DispatchLoop {
     this.#node.clock.soon(() => {
       this.#isWakeScheduled = false
       for (const { scheduler, local } of this.#shards.values()) {
-        const isWaiting = local.replica.due.readyCount > 0 || scheduler.waitsForResources
+        const isWaiting = local.replica.due.readyCount > 0 || scheduler.waitsForBreakers
         if (isWaiting) this.#node.wakeups.soon(scheduler)
       }
     })
@@ -88,7 +88,7 @@ export class DispatchLoop {
 
   /** Called when a host or a concurrency key has capacity again. Any shard may wait for it. */
   onRoom(): void {
-    this.#wakeWhere(({ waitsForResources }) => waitsForResources)
+    this.#wakeWhere(({ waitsForBreakers }) => waitsForBreakers)
   }
 
   #wakeWhere(isWaiting: (scheduler: LeaderScheduler) => boolean): void {

@@ -17,7 +17,7 @@ import type { NodeExecutor } from '../executor/node-executor.ts'
 import type { WorkStealer } from '../executor/work-stealer.ts'
 
 /** The interval at which the node looks for leases that it holds without a running attempt. */
-const sweepIntervalMs = 2_000
+const checkIntervalMs = 2_000
 
 export interface RunningShard {
   readonly local: LocalShard
@@ -45,7 +45,7 @@ export class LeaseUpkeep {
 
   backgroundJobs(): BackgroundJob[] {
     return [
-      { name: 'sweep leases', everyMs: sweepIntervalMs, run: () => this.sweep() },
+      { name: 'sweep leases', everyMs: checkIntervalMs, run: () => this.checkLeases() },
       { name: 'drive sessions', run: () => this.driveSessions() },
     ]
   }
@@ -95,9 +95,9 @@ export class LeaseUpkeep {
    * Finds the leases that this node holds without running an attempt, which happens when the
    * response to their grant was lost.
    */
-  sweep(): void {
+  checkLeases(): void {
     for (const [raftGroup, { scheduler, session, local }] of this.#set.shards) {
-      scheduler.sweep()
+      scheduler.checkLeases()
       if (!scheduler.active && session.hasIdleLease(local.replica.machine))
         this.#set.stealer.checkIdleLeases(raftGroup)
     }

@@ -11,7 +11,7 @@ import type { LaneTurns } from '#engine/dispatch/slots/lane-turns'
 import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { Silence } from '#engine/dispatch/permits/coordinator-link'
 import { ShardLimits, type ShardLimitsOptions } from '#engine/dispatch/limits/shard-limits'
-import { concurrencyKeys, ResourceQueues } from '#engine/dispatch/admissions/breaker-queues'
+import { concurrencyKeys, BreakerQueues } from '#engine/dispatch/admissions/breaker-queues'
 import type { WaitSources } from '#engine/leader/reports/wait-reason'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { NodeContext } from './node-context.ts'
@@ -108,20 +108,20 @@ export class NodeLimits {
   }
 
   /** Creates the queues in which one shard's tasks wait for hosts and for concurrency keys. */
-  createResourceQueues(raftGroup: RaftGroupId): {
-    readonly hosts: ResourceQueues
-    readonly keys: ResourceQueues
+  createBreakerQueues(raftGroup: RaftGroupId): {
+    readonly hosts: BreakerQueues
+    readonly keys: BreakerQueues
   } {
     const monotonicMs = (): number => this.#options.clock.monotonicMs()
     const options = { monotonicMs, onRoom: this.#shards.onRoom }
     const queues = {
-      hosts: new ResourceQueues({
+      hosts: new BreakerQueues({
         ...options,
         breakers: this.hostBreakers,
         turns: this.#hostTurns,
         findLeaders: (host, topic) => this.connections.leadersOf(host, topic),
       }),
-      keys: new ResourceQueues({ ...options, breakers: this.#keyBreakers, of: concurrencyKeys }),
+      keys: new BreakerQueues({ ...options, breakers: this.#keyBreakers, of: concurrencyKeys }),
     }
     this.#admissions.set(raftGroup, {
       hosts: queues.hosts.outstanding,
@@ -136,11 +136,7 @@ export class NodeLimits {
     this.#keyBreakers.audit(shards.flatMap(({ keys }) => [...keys]))
   }
 
-  createWaitSources(
-    replica: ShardReplica,
-    limits: ShardLimits,
-    hosts: ResourceQueues,
-  ): WaitSources {
+  createWaitSources(replica: ShardReplica, limits: ShardLimits, hosts: BreakerQueues): WaitSources {
     return {
       throttledUntilMs: (key) => {
         const nowMs = this.#options.clock.monotonicMs()

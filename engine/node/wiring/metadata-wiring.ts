@@ -20,7 +20,7 @@ import type { Dispatcher } from '#engine/api/notifications/dispatcher'
 import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
 import { OperationRunner } from '#engine/api/operations/operation-runner'
-import { AcknowledgementSweeper } from '#engine/api/problems/acknowledgement-sweeper'
+import { AcknowledgementPruner } from '#engine/api/problems/acknowledgement-pruner'
 import { ProblemReader } from '#engine/api/problems/problem-reader'
 import { QueueWatch } from '#engine/api/queues/queue-watch'
 import { Trimmer } from '#engine/api/queues/trimmer'
@@ -162,7 +162,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     ...forecast.backgroundJobs(),
     { name: 'download calendars', run: () => calendars.startDownloads() },
     ...new CalendarChanges(context).backgroundJobs(),
-    ...new AcknowledgementSweeper(context).backgroundJobs(),
+    ...new AcknowledgementPruner(context).backgroundJobs(),
     ...createDeclarationApplier(node, context).backgroundJobs(),
     ...evaluator.backgroundJobs(),
     { name: 'send notifications', run: () => dispatcher.startSending() },

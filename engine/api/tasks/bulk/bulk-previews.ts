@@ -46,11 +46,11 @@ export function noteSnoozed({ tally }: BulkPage, tasks: Tasks, nowMs: number): v
 /** Leaves out the tasks that their families will still need when their turn comes (GROUP-4). */
 export const previewDeletions: Preview = async (context, page, tasks, screen) => {
   const members = tasks.filter(({ extra, endedAtMs }) => extra?.family && endedAtMs > 0)
-  const related = await loadWithFollowers(context, page, members)
+  const related = await loadWithSuccessors(context, page, members)
   const filter = page.request.details['filter'] as TaskFilter
   const matches = createTaskMatcher(filter, { readTask: (key) => related.read(key) })
   const nowMs = context.clock.wallMs()
-  // Only ancestors and followers can need a task, and the operation comes to them first.
+  // Only ancestors and successors can need a task, and the operation comes to them first.
   const remaining = {
     read(key: string): TaskRecord | undefined {
       const task = related.read(key)
@@ -66,17 +66,17 @@ export const previewDeletions: Preview = async (context, page, tasks, screen) =>
   return tasks.filter((task) => !needed.has(task))
 }
 
-/** Loads the tasks' relatives, and the followers that may read a result of theirs. */
-async function loadWithFollowers(
+/** Loads the tasks' relatives, and the successors that may read a result of theirs. */
+async function loadWithSuccessors(
   context: ShardContext,
   page: BulkPage,
   tasks: Tasks,
 ): Promise<RelatedTasks> {
   const related = await RelatedTasks.forPage(context, page).load(tasks)
-  const followers = tasks.flatMap(
+  const successors = tasks.flatMap(
     ({ state, extra }) => (state === 'COMPLETED' && extra?.family?.link?.followers) || [],
   )
-  const missing = [...new Set(followers)].filter((key) => !related.read(key))
+  const missing = [...new Set(successors)].filter((key) => !related.read(key))
   while (missing.length > 0) {
     const read = await readRecords(context, page, {
       tasks: missing.splice(0, operationLimits.pageMax),

@@ -4,7 +4,7 @@
 import { CircuitBreakers, type HostPool } from '#engine/delivery/circuit-breaker'
 import { MemoryShard, TestTime } from '#engine/testing/memory-shard'
 import type { HostTurns } from '../host-lanes.ts'
-import { ResourceQueues } from '../breaker-queues.ts'
+import { BreakerQueues } from '../breaker-queues.ts'
 
 export const connectionCount = 4
 
@@ -38,7 +38,7 @@ export class HostNode extends TestTime {
 }
 
 export class HostShard extends MemoryShard {
-  readonly hosts: ResourceQueues
+  readonly hosts: BreakerQueues
   wakeAtMs = Infinity
   readonly #node: HostNode
 
@@ -49,7 +49,7 @@ export class HostShard extends MemoryShard {
       for (const shard of node.shards) if (shard.hosts.mayRelease) shard.wakeAtMs = node.nowMs + 1
     }
     const { breakers, turns } = node
-    this.hosts = new ResourceQueues({ breakers, turns, monotonicMs: () => node.nowMs, onRoom })
+    this.hosts = new BreakerQueues({ breakers, turns, monotonicMs: () => node.nowMs, onRoom })
     this.hosts.lead(this)
   }
 

@@ -211,7 +211,7 @@ export class PermitRig {
   plan(slotCount = Infinity, asOfMs: number = shardMs): void {
     const { due, limits, asking } = this
     limits.begin(this.term)
-    asking.sweep()
+    asking.prune()
     due.collectDue(Infinity)
     for (const job of due.takeWork(Infinity)) this.#parkJob(job)
     const taken: TaskRecord[] = []

@@ -16,7 +16,7 @@ const failure = 'acknowledgements could not be checked; the next round tries aga
  */
 const forecastProblemKey = /^[^/]*\/(?:forecast-late|queue-paused)/
 
-export class AcknowledgementSweeper {
+export class AcknowledgementPruner {
   private readonly options: ReaderContext & LeaderJobContext
   private readonly reader: ProblemReader
 
