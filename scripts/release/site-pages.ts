@@ -12,6 +12,8 @@ export const renamedPages: Readonly<Record<string, string>> = {
   'docs/internals/README.md': 'internals/index.md',
   'CHANGELOG.md': 'changelog.md',
   'ARCHITECTURE.md': 'internals/architecture.md',
+  'engine/dispatch/README.md': 'internals/dispatch-tours.md',
+  'engine/api/workers/README.md': 'internals/gateway.md',
   'CONTRIBUTING.md': 'internals/contributing.md',
   'SECURITY.md': 'internals/security-policy.md',
   'STYLE.md': 'internals/style.md',
