@@ -2,7 +2,14 @@
 //   DELIVERY-7. A rule may end a task whose attempt has an unknown outcome. A rule that asks for a
 //       retry leaves the outcome unknown, so that an AT_MOST_ONCE task is not repeated.
 
-import type { FailureKind } from '#machine'
+import {
+  backoffMs as computeBackoffMs,
+  countedAttempts,
+  type FailureKind,
+  type ResultDetails,
+  type TaskRecord,
+} from '#machine'
+import { isUndelivered } from '#engine/shard/task-output'
 import type { AttemptReport } from './attempt.ts'
 import { isStaleConnection } from './failures.ts'
 
@@ -51,13 +58,44 @@ export function evaluateRetryRules(
   if (rule === undefined) {
     const { snoozeMs = 0 } = policy.honoursRetryAfter ? report : {}
     if (snoozeMs > 0) return toSnoozed(report, Math.min(snoozeMs, policy.snoozeMaxMs))
-    // A receiver that is restarting looks like a stale connection (REUSE-5). It would refuse an
-    // immediate retry, so the last one waits for its backoff.
+    // A receiver that is restarting looks like a stale connection (REUSE-5). It may not be ready
+    // for an immediate retry, so the last one waits for its backoff.
     if (isStaleConnection(report) && !isRetryLast) return { ...capped, backoffMs: 0 }
     return applyDefaultRules(capped)
   }
   const judged = withAction(capped, rule.action)
   return rule.backoffMs === undefined ? judged : { ...judged, backoffMs: rule.backoffMs }
+}
+
+/**
+ * Gives a task back the wait that it skipped after a stale connection, if its immediate retry could
+ * not connect (REUSE-5). The receiver has then crashed, and not merely closed an idle connection.
+ * If that retry counted, an outage of one second would cost two attempts, and the longer second
+ * wait. So it is reported as a snooze. `task` holds the retry's lease.
+ */
+export function restoreSkippedWait(
+  task: TaskRecord,
+  report: AttemptReport,
+  { rules, drawJitter }: { readonly rules: AttemptRules; readonly drawJitter: () => number },
+): AttemptReport {
+  if (report.outcome !== 'FAILED_RETRYABLE' || !isUndelivered(report.details?.kind)) return report
+  if (!isImmediateRetry(task, rules)) return report
+  const stale = { attempt: countedAttempts(task) - 1, jitter: drawJitter(), retryAfterMs: 0 }
+  const waitMs = report.backoffMs ?? computeBackoffMs(task.definition.retry, stale)
+  return waitMs === 0 ? report : { ...report, outcome: 'SNOOZED', backoffMs: waitMs }
+}
+
+/** Returns whether the task's attempt has skipped its backoff because of a stale connection. */
+function isImmediateRetry(task: TaskRecord, { rules }: AttemptRules): boolean {
+  const stale = task.attempts.at(-1)
+  if (stale === undefined || !isStaleConnection(stale)) return false
+  if (rules.some((rule) => matches(rule, stale))) return false
+  // The first attempt after a redrive has skipped nothing, and the last one has had its backoff.
+  const count = countedAttempts(task)
+  if (count <= 1 || count === task.definition.retry.maxAttempts) return false
+  // A snooze leaves no record, so the stale attempt is still the last one after the restored wait.
+  // If the task has ever snoozed, only the due time tells the two retries apart.
+  return !task.extra?.snoozeCount || task.lease?.dueMs === stale.details?.nextAttemptAtMs
 }
 
 /** Returns whether a rule could end a task whose request got no response. */
@@ -92,7 +130,10 @@ function findRule(rules: readonly RetryRule[], report: AttemptReport): RetryRule
   return rules.find(({ kinds }) => kinds.includes('BROKER'))
 }
 
-function matches(rule: RetryRule, { status, details }: AttemptReport): boolean {
+function matches(
+  rule: RetryRule,
+  { status, details }: { readonly status: number; readonly details?: ResultDetails | undefined },
+): boolean {
   if (status > 0 && rule.statuses.some(({ first, last }) => status >= first && status <= last)) {
     return true
   }

@@ -7,7 +7,8 @@
 //   REUSE-5. If a connection that was idle closes right after our write, the attempt counts, but
 //       neither host nor node is blamed. The retry starts at once, unless it is the last. It and
 //       the task's later attempts get new connections, so a request that crashes its receiver is
-//       retried with a backoff.
+//       retried with a backoff. If the immediate retry cannot connect, it does not count, and the
+//       wait that it skipped follows.
 
 import type { Dispatcher } from 'undici'
 import { assert, AssertionFailure, defined } from '#base/assert'

@@ -13,7 +13,11 @@ import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/d
 import type { HostConnections } from '#engine/delivery/host-connections'
 import { hostOfTask } from '#engine/shard/task-host'
 import { SessionDeadline } from '#engine/delivery/lease-deadline'
-import { type AttemptRules, evaluateRetryRules } from '#engine/delivery/retry-rules'
+import {
+  type AttemptRules,
+  evaluateRetryRules,
+  restoreSkippedWait,
+} from '#engine/delivery/retry-rules'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
@@ -284,7 +288,8 @@ export class ExecutorSession {
       this.hasAwaitedResult ||= running.isAwaited
       if (judged.outcome === 'SUCCEEDED') this.onSuccess?.(key, token)
       if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
-      this.finish(number, token, snoozeIfUnsent(task, judged), key)
+      const result = restoreSkippedWait(task, judged, { rules, drawJitter: this.options.random })
+      this.finish(number, token, snoozeIfUnsent(task, result), key)
     }
     const { group, egress } = this.options
     const run = egress?.start({ group, task, attempt, failedNodes, send }, done) ?? send(done)
