@@ -100,6 +100,22 @@ export const deliveryMutants: readonly Mutant[] = [
     effect: "dropped connections open a healthy host's breaker",
   },
   {
+    id: 'session-outlasts-certificate',
+    rule: 'REUSE-12',
+    file: 'engine/delivery/webhook/tls-sessions.ts',
+    find: 'verifiedMsMax, leafMs, ',
+    replace: 'verifiedMsMax, ',
+    effect: 'webhooks go to a receiver whose certificate has expired',
+  },
+  {
+    id: 'session-outlasts-issuer',
+    rule: 'REUSE-12',
+    file: 'engine/delivery/webhook/tls-sessions.ts',
+    find: ', ...validMs)',
+    replace: ')',
+    effect: 'webhooks go to a receiver whose intermediate certificate has expired',
+  },
+  {
     id: 'warm-host-waits-for-handshakes',
     rule: 'REUSE-8',
     file: 'engine/delivery/handshake-backlog.ts',

@@ -4,9 +4,9 @@
 //   EGRESS-2. The remote address is checked again after connecting, before a byte is sent.
 
 import { isIP, type Socket } from 'node:net'
-import { createSecureContext, type TLSSocket } from 'node:tls'
+import { checkServerIdentity, createSecureContext, type TLSSocket } from 'node:tls'
 import { buildConnector } from 'undici'
-import { systemClock } from '#base/clock'
+import { type Clock, systemClock } from '#base/clock'
 import { memoized } from '#engine/kernel/caches'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
 import { countNetworkEvent } from '../network-counters.ts'
@@ -14,7 +14,7 @@ import { AddressRace } from '../names/address-race.ts'
 import type { Resolve } from '../names/resolver.ts'
 import type { ClientCertificate } from './destination.ts'
 import { makeParserLenient } from './lenient-parser.ts'
-import { TlsSessions } from './tls-sessions.ts'
+import { computeSessionLifetimeMs, TlsSessions } from './tls-sessions.ts'
 
 /** Timeout for connecting, DNS and TLS included, whatever the attempt's own timeout. */
 export const connectTimeoutMs = 10_000
@@ -39,8 +39,10 @@ export function createConnector(options: {
   /** CA certificates that replace the system's. */
   readonly certificateAuthority?: string | undefined
   readonly route?: Route | undefined
+  /** The default is the machine's clock, by which OpenSSL judges certificates. */
+  readonly clock?: Clock
 }): Connector {
-  const { guard } = options
+  const { guard, clock = systemClock } = options
   const sessions = new TlsSessions()
   const buildTlsConnector = (certificate?: ClientCertificate): buildConnector.connector => {
     const ca = certificate?.ca || options.certificateAuthority
@@ -61,14 +63,19 @@ export function createConnector(options: {
     return (target, callback) => {
       // A credential gets a new id when its certificate or its authorities change (REUSE-9).
       const key = `${target.hostname} ${target.port} ${certificate?.id}`
-      const nowMs = systemClock.monotonicMs()
-      const offered = sessions.find(key, nowMs)
-      buildConnector({ ...settings, session: offered?.bytes })(target, (...result) => {
+      const offered = sessions.find(key, clock.monotonicMs())
+      let untilMs = offered?.untilMs ?? 0
+      // Node calls this only in a full handshake. Asking the socket would parse the chain again.
+      const checkIdentity: typeof checkServerIdentity = (name, leaf) => {
+        untilMs = clock.monotonicMs() + computeSessionLifetimeMs(leaf, clock.wallMs())
+        return checkServerIdentity(name, leaf)
+      }
+      const own = { session: offered?.bytes, checkServerIdentity: checkIdentity }
+      buildConnector({ ...settings, ...own })(target, (...result) => {
         const socket = result[1] as TLSSocket | null
-        const verifiedMs = offered && socket?.isSessionReused() ? offered.verifiedMs : nowMs
         // Some servers abort the handshake if they cannot resume, so the retry offers nothing.
         if (!socket) sessions.delete(key)
-        else socket.on('session', (bytes) => sessions.save(key, { bytes, verifiedMs }))
+        else socket.on('session', (bytes) => sessions.save(key, { bytes, untilMs }))
         callback(...result)
       })
     }

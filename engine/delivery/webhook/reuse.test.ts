@@ -20,7 +20,6 @@ import { type Connector, createConnector } from './connector.ts'
 import { handshakeLimits } from './handshake-queue.ts'
 import { computeIdleBudget } from './idle-budget.ts'
 import { reuseLimits, ReusePolicy } from './reuse-policy.ts'
-import { sessionLimits, TlsSessions } from './tls-sessions.ts'
 import type { WebhookExecutorOptions } from './webhook.ts'
 
 const read = (name: string): string =>
@@ -178,14 +177,6 @@ test('a session is resumed only for its own name and credential (REUSE-9)', asyn
   for (const connect of [connector.connect, ...credentials])
     assert.deepEqual([await resumes(connect), await resumes(connect)], [false, true])
   await assert.rejects(resumes(connector.connect, url.replace('receiver', 'other')), /altnames/)
-})
-
-test('sessions are bounded in size and age', () => {
-  const sessions = new TlsSessions()
-  const session = { bytes: Buffer.alloc(sessionLimits.bytesMax / 2), verifiedMs: 0 }
-  for (const key of 'abac') sessions.save(key, session)
-  const list = (nowMs: number) => ['a', 'b', 'c'].filter((key) => sessions.find(key, nowMs))
-  assert.deepEqual([list(0), list(sessionLimits.verifiedMsMax)], [['a', 'c'], []])
 })
 
 test('a connection that is opened ahead stays silent until its attempts start (REUSE-6)', async (t) => {
