@@ -44,6 +44,10 @@ export class AttemptRouter implements Executor {
     this.webhooks.connectAhead?.(webhooks)
   }
 
+  closeUnused(webhooks: readonly ExpectedWebhook[]): void {
+    this.webhooks.closeUnused?.(webhooks)
+  }
+
   configure(limits: WebhookLimits): void {
     this.webhooks.configure?.(limits)
   }

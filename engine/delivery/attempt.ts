@@ -209,6 +209,8 @@ export interface Executor<Carried extends AttemptBase = Attempt> {
   configure?(limits: WebhookLimits): void
   /** Opens connections for webhooks that are due soon, if it has room. It sends nothing. */
   connectAhead?(webhooks: readonly ExpectedWebhook[]): void
+  /** Closes the connections that were opened ahead for these webhooks, unless they were used. */
+  closeUnused?(webhooks: readonly ExpectedWebhook[]): void
   /** Waits up to `graceMs` for running attempts, then aborts them (reported as TIMED_OUT). */
   stop(graceMs: number): Promise<void>
 }

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { NodeId } from '#base/brand'
 import { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { MemoryRecords } from '#engine/machine/testing/memory-records'
@@ -11,6 +12,7 @@ import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { type Command, createMachine, emptyShardMeta, idOf, type TaskDefinition } from '#machine'
+import { EarlyConnections } from './early-connections.ts'
 import { Prefetcher } from './prefetcher.ts'
 import { preparedStepsOf } from './schedules/prepared-steps.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
@@ -41,9 +43,22 @@ function setUp(stored: readonly Command[], idleConnectionsMax = 10_000) {
   machine.endLoad()
   for (const command of stored) apply(command)
   const urls: string[] = []
+  const pausedQueues = ['paused']
+  const pauses = {
+    pausedScopeOf: (_: string, queue: string) => pausedQueues.find((q) => q === queue),
+  }
+  const led = new Set([machine])
+  const early = new EarlyConnections({
+    self: 1 as NodeId,
+    clock,
+    pauses,
+    listLed: () => led,
+    closeUnused: (all) => urls.push(...all.map(({ webhook }) => webhook.url)),
+  })
   const observer = new UpcomingHosts({
     idleConnectionsMax,
-    pauses: { pausedScopeOf: (_, queue) => (queue === 'paused' ? queue : undefined) },
+    pauses,
+    early,
     targets: { refusalOf: ({ url }) => (url === 'https://gone/' ? 'disabled' : undefined) },
     connections: { poolOf: () => ({ ownLimit: undefined, latencyMs: undefined, spareMax: 0 }) },
     connectAhead: (all) => urls.push(...all.map(({ webhook }) => webhook.url)),
@@ -62,7 +77,13 @@ function setUp(stored: readonly Command[], idleConnectionsMax = 10_000) {
     await prefetcher.run()
     return urls.splice(0)
   }
-  return { machine, due, observer, apply, runRound }
+  /** Returns the hosts whose connections are given up so many seconds after the peak. */
+  const closeAfter = (seconds: number): string[] => {
+    clock.wall = dueMs + seconds * 1_000
+    early.run()
+    return urls.splice(0).map((url) => new URL(url).host)
+  }
+  return { machine, due, observer, apply, runRound, closeAfter, pausedQueues, led }
 }
 
 test('a node connects once to each host of a peak, and no sooner than it must', async () => {
@@ -101,6 +122,57 @@ test('a node connects ahead only for tasks that will be sent (REUSE-6)', async (
   apply({ type: 'CancelTask', key: 'n/cancelled', expectedVersion: 0, requestHash: 0 })
   const others = (await runRound(10)).filter((url) => !url.includes('host'))
   assert.deepEqual(others.sort(), ['https://daily/', 'https://mixed/'])
+})
+
+test('an early connection is given up when none of its tasks waits here, and no sooner (REUSE-13)', async () => {
+  const planned = (id: string) => {
+    const { definition: template, key } = task(id)
+    const spec = new Uint8Array(0)
+    return createPlainSchedule({ key, template, spec, nextNominalMs: dueMs, requestHash: 0 })
+  }
+  const ids = 'cancelled moved redirected stolen leased half-1 half-2'.split(' ')
+  const { apply, runRound, closeAfter, pausedQueues } = setUp([
+    ...createCrowd(128),
+    ...ids.map((id) => task(id)),
+    task('held', { queue: 'later' }),
+    planned('late'),
+    planned('stopped'),
+  ])
+  assert.equal((await runRound(10)).length, 128 + 9)
+  const guards = { expectedVersion: 0, requestHash: 0 }
+  const update = (id: string, { definition }: ReturnType<typeof task>) =>
+    ({ type: 'UpdateTask', key: `n/${id}`, definition, ...guards }) as const
+  apply(
+    { type: 'CancelTask', key: 'n/cancelled', ...guards },
+    { type: 'CancelTask', key: 'n/half-1', ...guards },
+    update('moved', task('moved', { fireAtMs: dueMs + 3_600_000 })),
+    update('redirected', task('elsewhere')),
+    { type: 'PauseSchedule', key: 'n/stopped', reason: '', by: '', untilMs: 0, ...guards },
+    { type: 'AdvanceClock', clockMs: dueMs, sparesSessions: false },
+  )
+  for (const [nodeId, key] of [
+    [1, 'n/leased'],
+    [2, 'n/stolen'],
+  ] as const) {
+    apply(
+      { type: 'OpenSession', sessionId: nodeId, nodeId, ttlMs: 60_000 },
+      { type: 'GrantLeases', sessionId: nodeId, start: true, keys: [key] },
+    )
+  }
+  pausedQueues.push('later')
+  assert.deepEqual(closeAfter(0.9), [])
+  assert.equal(closeAfter(1).sort().join(' '), 'cancelled held moved redirected stolen stopped')
+  assert.deepEqual(closeAfter(40), [], 'a long peak keeps its connections')
+  apply({ type: 'CancelTask', key: 'n/half-2', ...guards })
+  assert.deepEqual(closeAfter(41), ['half'])
+  assert.equal(closeAfter(54).length, 128 + 2, 'nothing is remembered for ever')
+})
+
+test('a node that no longer leads gives up its early connections (REUSE-13)', async () => {
+  const { runRound, closeAfter, led } = setUp(createCrowd(128))
+  await runRound(10)
+  led.clear()
+  assert.equal(closeAfter(1).length, 128)
 })
 
 test("beyond the budget, a host's tasks start together where they have no order (REUSE-7)", async () => {

@@ -23,6 +23,7 @@ import {
   type TaskRecord,
 } from '#machine'
 import type { TargetGuard } from '#engine/dispatch/executors/executor-session'
+import type { EarlyConnections } from './early-connections.ts'
 import { prefetchLimits } from './prefetcher.ts'
 
 /** A node can open about so many connections between two rounds of the prefetcher. */
@@ -36,6 +37,7 @@ interface Options {
   readonly targets: Pick<TargetGuard, 'refusalOf'>
   readonly connections: Pick<HostConnections, 'poolOf'>
   readonly connectAhead: (webhooks: readonly ExpectedWebhook[]) => void
+  readonly early: Pick<EarlyConnections, 'add'>
 }
 
 interface UpcomingTask {
@@ -118,7 +120,10 @@ export class UpcomingHosts {
     for (const { host, second } of pending.slice(0, Math.min(urgentCount, hostsPerRound))) {
       host.preparedSecond = second
       const webhook = this.#findWebhook(host, second)
-      if (webhook !== undefined) webhooks.push({ ...webhook, dueInMs: second * 1_000 - nowMs })
+      if (webhook === undefined) continue
+      const peakMs = second * 1_000
+      webhooks.push({ ...webhook, dueInMs: peakMs - nowMs })
+      this.#options.early.add(host.name, { webhook, peakMs, tasks: [...host.tasks] })
     }
     if (webhooks.length > 0) this.#options.connectAhead(webhooks)
   }

@@ -297,5 +297,7 @@ for (const connectAhead of [true, false]) {
       await scene.createTasks('t', 150, (at) => ({ ...webhookTo(`h${at}`), scheduleTime }))
       await scene.awaitArrivals('t', 150)
       assert.equal(scene.urlsConnectedAhead.length, connectAhead ? 150 : 0)
+      await scene.pass(3)
+      if (connectAhead) assert.equal(scene.urlsGivenUp.length, 150, 'REUSE-13')
     }))
 }

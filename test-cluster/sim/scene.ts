@@ -87,6 +87,8 @@ export class Scene {
   readonly cluster: VirtualCluster
   readonly deaths: { readonly node: number; readonly atMs: number }[] = []
   readonly urlsConnectedAhead: string[] = []
+  /** The URLs whose early connections a node has given up. */
+  readonly urlsGivenUp: string[] = []
   readonly #requests: SceneRequest[] = []
   readonly #options: SceneOptions
   #callCount = 0
@@ -282,6 +284,7 @@ export class Scene {
       start,
       handshakes,
       connectAhead: (all) => this.urlsConnectedAhead.push(...all.map(({ webhook }) => webhook.url)),
+      closeUnused: (all) => this.urlsGivenUp.push(...all.map(({ webhook }) => webhook.url)),
       stop: async () => {},
     }
   }

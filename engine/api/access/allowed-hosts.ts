@@ -43,6 +43,7 @@ export function restrictToAllowedHosts(
       const current = (view ??= new ResourceView(of.resources()))
       executor.connectAhead?.(webhooks.filter((one) => findBlockReason(one, current) === undefined))
     },
+    closeUnused: (webhooks) => executor.closeUnused?.(webhooks),
     handshakes: executor.handshakes,
     configure: (limits) => executor.configure?.(limits),
     stop: (graceMs) => executor.stop(graceMs),

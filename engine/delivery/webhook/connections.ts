@@ -68,6 +68,8 @@ export class Connections {
   /** The addresses that each unused early connection counts against, and those counts. */
   private readonly earlyAddresses = new Map<Connection, readonly string[]>()
   private readonly earlyCounts = new Map<string, number>()
+  /** The origins whose early connection still waits for its turn or its name lookup. */
+  private readonly plannedEarly = new Set<string>()
   private openCount = 0
   private lookupWaits = 0
   private isStopped = false
@@ -128,23 +130,41 @@ export class Connections {
     policy.recordColdOrigin(name, askedMs)
     const isUseful = (nowMs = clock.monotonicMs()): boolean =>
       !this.isStopped &&
+      this.plannedEarly.has(name) &&
       nowMs - askedMs < earlyWaitMsMax &&
       this.openCount < idleMax &&
       isNeeded() &&
       policy.allowsAged(name, user.attempt, nowMs)
+    this.plannedEarly.add(name)
     this.handshakes.addEarly(() => {
-      if (!isUseful()) return false
-      const origin = new Origin(name, user.destination, clock.monotonicMs())
-      const { host } = user.destination
-      if (!origin.hasHostName) this.openEarly(origin, [host.replaceAll(/[[\]]/g, '')])
-      else {
-        this.options.resolve?.(host, (error, found) => {
-          const addresses = found.map(({ address }) => address)
-          if (error === null && isUseful()) this.openEarly(origin, addresses)
-        })
+      if (!isUseful()) {
+        this.plannedEarly.delete(name)
+        return false
       }
+      const origin = new Origin(name, user.destination, clock.monotonicMs())
+      this.findAddresses(origin, (addresses) => {
+        if (addresses !== undefined && isUseful()) this.openEarly(origin, addresses)
+        this.plannedEarly.delete(name)
+      })
       return true
     })
+  }
+
+  private findAddresses(origin: Origin, done: (addresses?: readonly string[]) => void): void {
+    const { resolve } = this.options
+    const { host } = origin.destination
+    if (!origin.hasHostName) done([host.replaceAll(/[[\]]/g, '')])
+    else if (resolve === undefined) done()
+    else resolve(host, (error, found) => done(error ? undefined : found.map((one) => one.address)))
+  }
+
+  /** Undoes `connectAhead`, unless an attempt has taken or awaits the connection (REUSE-13). */
+  closeUnused(user: PoolUser): void {
+    const name = computePoolName(user)
+    this.plannedEarly.delete(name)
+    const origin = this.origins.get(name)
+    if (origin === undefined || origin.first !== undefined) return
+    for (const one of origin.connections) if (this.earlyAddresses.has(one)) this.close(origin, one)
   }
 
   /**

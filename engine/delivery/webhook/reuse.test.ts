@@ -187,6 +187,25 @@ test('a connection that is opened ahead stays silent until its attempts start (R
   assert.deepEqual([await send(3), scene.requests.length, accepted()], ['ok', 3, 1])
 })
 
+test('an early connection that is given up is closed or never opened, unless it was used (REUSE-13)', async (t) => {
+  const { scene, executor, send, url, connectAhead } = await setUp(t)
+  const expected = [buildAttempt(url, { isRepeatable: true })]
+  const socket = await connectAhead()
+  executor.closeUnused(expected)
+  assert.equal(executor.connections.count, 0)
+  await until(() => socket.destroyed)
+  executor.connectAhead(expected)
+  executor.closeUnused(expected)
+  // The lookup of another name shows that the queue of early handshakes has been worked off.
+  executor.connectAhead([buildAttempt(url.replace('receiver', 'last'), { isRepeatable: true })])
+  await until(() => scene.lastLookup === 'last.example')
+  assert.equal(executor.connections.count, 1)
+  await send()
+  executor.closeUnused(expected)
+  await send()
+  assert.equal(new Set(scene.requests).size, 1)
+})
+
 test('a receiver that gives up on an early connection costs no attempt', async (t) => {
   const { executor, send, accepted, connectAhead } = await setUp(t)
   const socket = await connectAhead()

@@ -53,6 +53,8 @@ export interface ToThread {
   readonly limits?: WebhookLimits
   /** The webhooks to connect ahead for. */
   readonly expected?: readonly ExpectedWebhook[]
+  /** The webhooks whose early connections are no longer needed. */
+  readonly abandoned?: readonly ExpectedWebhook[]
   /** Set once, at shutdown: the grace period for running attempts. */
   readonly stopWithinMs?: number
 }

@@ -92,6 +92,7 @@ port.on('message', (message: ToThread) => {
   if (message.wantsPoolReport) emitSoon()
   if (message.limits !== undefined) executor.configure(message.limits)
   if (message.expected !== undefined) executor.connectAhead(message.expected)
+  if (message.abandoned !== undefined) executor.closeUnused(message.abandoned)
   if (stopWithinMs !== undefined) void stop(stopWithinMs)
 })
 

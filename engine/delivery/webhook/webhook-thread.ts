@@ -193,6 +193,13 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.post({ expected: webhooks })
   }
 
+  closeUnused(webhooks: readonly ExpectedWebhook[]): void {
+    // A thread that has replaced a crashed one may know neither the connections nor their secrets.
+    if (this.state !== 'RUNS' || !this.hasConnectedAhead) return
+    for (const one of webhooks) this.secrets.push(...this.updates.collectUpdates(one))
+    this.post({ abandoned: webhooks })
+  }
+
   configure({ concurrency, connectionsPerOrigin, allowNetworks }: WebhookLimits): void {
     if (this.state !== 'RUNS') return
     this.limits = { concurrency, connectionsPerOrigin, allowNetworks }
@@ -221,7 +228,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
 
   private readonly flush = (): void => this.post({})
 
-  private post(more: Pick<ToThread, 'limits' | 'expected' | 'stopWithinMs'>): void {
+  private post(more: Pick<ToThread, 'limits' | 'expected' | 'abandoned' | 'stopWithinMs'>): void {
     const orders = pack(this.orders)
     const { deadlines, secrets } = this
     this.orders = []

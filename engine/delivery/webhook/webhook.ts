@@ -113,6 +113,13 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     }
   }
 
+  closeUnused(webhooks: readonly ExpectedWebhook[]): void {
+    for (const attempt of webhooks) {
+      const destination = findDestination(attempt, this.secrets)
+      if (destination !== undefined) this.connections.closeUnused({ attempt, destination })
+    }
+  }
+
   start(attempt: WebhookAttempt, done: Done): RunningAttempt {
     const request = this.prepare(attempt)
     if (request.oauth === undefined) return this.send(request, attempt, done)

@@ -12,6 +12,7 @@ import { durationMs } from '#engine/kernel/wire-time'
 import { NodeHistory } from '#engine/shard/history/node-history'
 import { LaneTurns } from '#engine/dispatch/slots/lane-turns'
 import type { LocalShard } from '#engine/leader/local-shard'
+import { EarlyConnections } from '#engine/leader/early-connections'
 import type { Prefetcher } from '#engine/leader/prefetcher'
 import { ScheduleCache, createTimeSources } from '#engine/leader/schedules/schedule-times'
 import { queuedHostsMax } from '#engine/delivery/handshake-backlog'
@@ -59,6 +60,7 @@ export class ShardSet {
   readonly pauses: ActivePauses
   readonly schedules: ScheduleCache
   readonly prefetcher: Prefetcher
+  private readonly early: EarlyConnections
   readonly limits: NodeLimits
   readonly queues: ResourceView
   readonly slotTurns = new LaneTurns()
@@ -97,6 +99,7 @@ export class ShardSet {
     const view = (): ResourceView => new ResourceView(node.resources)
     this.schedules = new ScheduleCache(createTimeSources(view, node.environment.random))
     const targets = new DisabledTargets({ store: () => node.resources, clock, warn: node.warn })
+    this.early = this.createEarlyConnections()
     const upcoming = this.createUpcomingHosts(targets)
     this.prefetcher = createPrefetcher(node, this.locals, this.schedules, upcoming)
     const slowStart = new SlowStart(quorumBoundedClock, () => pauses.clusterResumedMs)
@@ -169,6 +172,20 @@ export class ShardSet {
     })
   }
 
+  private createEarlyConnections(): EarlyConnections {
+    const { node, pauses, locals } = this
+    return new EarlyConnections({
+      self: node.self,
+      clock: node.clock,
+      pauses,
+      listLed: () => {
+        const led = [...locals.values()].filter(({ handle }) => handle.isLeader)
+        return new Set(led.map(({ replica }) => replica.machine))
+      },
+      closeUnused: (webhooks) => node.executor.closeUnused?.(webhooks),
+    })
+  }
+
   private createUpcomingHosts(targets: DisabledTargets): UpcomingHosts | undefined {
     const { node, pauses, limits } = this
     const idleConnectionsMax = node.environment.idleConnectionsMax?.()
@@ -178,6 +195,7 @@ export class ShardSet {
       pauses,
       targets,
       connections: limits.connections,
+      early: this.early,
       connectAhead: (webhooks) => {
         if (node.config.webhook.connectAhead) node.executor.connectAhead?.(webhooks)
       },
@@ -340,6 +358,7 @@ export class ShardSet {
       createLoadJob(node, locals),
       createDueRowReader(this.node, this.locals),
       this.prefetcher,
+      this.early,
       this.backlog,
       createRemovalJob(node, locals),
       createOldBacklogJob(node, locals),
