@@ -152,6 +152,8 @@ export const rulesSince = {
   overrunsGrow: 16,
   /** A dead letter accepts the signal of the wait whose timeout has ended it (SIGNAL-4). */
   lateSignalsRepair: 16,
+  /** Under BUFFER_ALL, a backfill waits for room and costs no other run (backfill-room.ts). */
+  backfillsWaitForRoom: 16,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

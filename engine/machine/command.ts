@@ -622,8 +622,11 @@ export type Command =
   | TriggerSchedule
   | RemoveSchedule
 
-/** The result of one requested run. */
-export type RunAnswer = 'STARTED' | 'BUFFERED' | 'SKIPPED' | 'EXISTS'
+/**
+ * The result of one requested run. After NO_ROOM, which only a backfill gets, the command's later
+ * runs are not considered and have no answer (SCHEDULE-23).
+ */
+export type RunAnswer = 'STARTED' | 'BUFFERED' | 'SKIPPED' | 'EXISTS' | 'NO_ROOM'
 
 export type RefusalCode =
   | 'TASK_EXISTS'

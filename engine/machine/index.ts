@@ -76,6 +76,7 @@ export { findStep, hasReceivedSignals, listWaitingSteps } from './steps/step-lis
 export * from './records/schedule-records.ts'
 export { occurrenceKey, parseOccurrenceKey } from './schedules/occurrence-name.ts'
 export { computeMoveDaysMax } from './schedules/moved-runs.ts'
+export { hasRoomForBackfill, isBeingBackfilled } from './schedules/backfill-room.ts'
 export { areRepairsInTheWay } from './schedules/run-slots.ts'
 export {
   collectedBytes,

@@ -87,6 +87,8 @@ export const limits = {
    * How many redriven runs may wait for other runs of one schedule. Further redrives are refused.
    */
   redrivesWaitingMax: 10_000,
+  /** How many of a schedule's other runs BUFFER_ALL keeps during a backfill (SCHEDULE-24). */
+  bufferedRunsMax: 10_000,
   /** The total size of the payload overrides and signals of one schedule's buffered runs. */
   bufferedBytesMax: 1 << 20,
   /**

@@ -287,6 +287,43 @@ test('backfills wait for a full disk, and leave their places to a purge', async 
   await runUntil(() => runs.changed.size === 30)
 })
 
+test('OPERATION-5: operations that wait for room leave their places, and write only once', async () => {
+  const store = new SoloTable()
+  const backfill = 'OPERATION_KIND_BACKFILL'
+  const ids = Array.from({ length: operationLimits.underWayMax }, (_, at) => `backfill-${at}`)
+  for (const id of ids) accept(store, request({ kind: backfill }), undefined, { id, atMs: 0 })
+  accept(store, request())
+  const clock = new FrozenClock()
+  let [pageCount, hasRoom] = [0, false]
+  const step: OperationStep = async (_, cursor) => {
+    pageCount += 1
+    clock.pass(operationLimits.recordIntervalMs)
+    const counts = { succeeded: 0, unchanged: 0, failures: [] }
+    return { ...counts, cursor: hasRoom ? undefined : cursor, waitsForRoom: !hasRoom }
+  }
+  const steps = { [backfill]: step, [kind]: new Numbers(30).step }
+  let leads = true
+  const runner = new OperationRunner({ store, clock, steps, leads: () => leads, warn: () => {} })
+  const readRecords = () => ids.map((id) => store.table.get('operation', id) ?? assert.fail(id))
+  const readAll = () => readRecords().map(({ value }) => decodeOperation(value).operation)
+  const runUntil = (holds: () => boolean) =>
+    until(() => {
+      runner.startOperations()
+      return holds()
+    })
+  try {
+    await runUntil(isOver(store))
+    await runUntil(() => readAll().every(({ detail }) => detail.includes('waits')))
+    const [before, pagesBefore] = [readRecords(), pageCount]
+    await runUntil(() => pageCount >= pagesBefore + ids.length)
+    assert.deepEqual(readRecords(), before)
+    hasRoom = true
+    await runUntil(() => readAll().every((one) => hasEnded(one) && one.detail === ''))
+  } finally {
+    leads = false
+  }
+})
+
 test('an operation that had to wait keeps to its rate', async () => {
   const store = new SoloTable()
   const numbers = new Numbers(30)

@@ -9,6 +9,7 @@
 //       once another has taken over.
 //   OPERATION-4. The keys of a bulk page are saved before its records are changed, and no page
 //       starts after a cancellation. So the final counts are correct, whichever runner writes them.
+//   OPERATION-5. An operation that waits for room does not count against `underWayMax`.
 
 import { type Clock, pause } from '#base/clock'
 import type { TransferProgress } from '#base/transfer-progress'
@@ -53,6 +54,14 @@ export const operationLimits = {
 const failureDelayMs = 500
 /** A rate-limited operation checks for a cancellation this often while it waits. */
 const paceStepMs = 250
+/**
+ * An operation that has found no room tries again after the first time, so that a small buffer
+ * does not slow quick runs down. The time doubles up to the second while it makes no progress.
+ */
+const roomWaitMsMin = 50
+const roomWaitMsMax = 1_000
+/** This is appended to the description of an operation while it waits for room. */
+const waitingNote = '; it waits for earlier runs to end'
 
 export interface PageResult {
   /** The position at which the next page starts, or undefined if this was the last page. */
@@ -68,6 +77,8 @@ export interface PageResult {
   readonly detail?: string
   /** The bytes that a backup or a move has copied. They are shown until the next page. */
   readonly transfer?: TransferProgress | undefined
+  /** True if the page stopped at its cursor because there is no room for more now. */
+  readonly waitsForRoom?: boolean
 }
 
 export interface PageOptions {
@@ -78,6 +89,8 @@ export interface PageOptions {
   /** The maximum number of resources to change. */
   readonly limit: number
   readonly timeoutMs: number
+  /** True if the previous page has found no room. */
+  readonly hasWaited?: boolean
   /**
    * The saved page of an interrupted attempt, which the step must finish and count (OPERATION-4).
    */
@@ -128,6 +141,8 @@ const decodeOnce = memoized(decodeOperation)
 export class OperationRunner {
   private readonly options: RunnerOptions
   private readonly underWay = new Set<string>()
+  /** The operations in `underWay` that have given up their places (OPERATION-5). */
+  private readonly waitingForRoom = new Set<string>()
 
   constructor(options: RunnerOptions) {
     this.options = options
@@ -158,9 +173,12 @@ export class OperationRunner {
     )
   }
 
+  private get hasFreePlace(): boolean {
+    return this.underWay.size - this.waitingForRoom.size < operationLimits.underWayMax
+  }
+
   private begin(id: string, { stopping }: OperationMessage): void {
-    const hasRoom = stopping || this.underWay.size < operationLimits.underWayMax
-    if (this.underWay.has(id) || !hasRoom) return
+    if (this.underWay.has(id) || !(stopping || this.hasFreePlace)) return
     this.underWay.add(id)
     this.run(id)
       .catch((error: unknown) =>
@@ -192,12 +210,18 @@ export class OperationRunner {
       const state = 'OPERATION_STATE_RUNNING'
       await checkpoint.write({ ...checkpoint.record, operation: { ...operation, state } })
     }
-    const start = { atMs: this.options.clock.wallMs(), doneCount: Number(operation.succeededCount) }
+    let start = this.markStart(checkpoint.record)
     let failedPages = 0
+    /** The current wait for room, or 0 if the last page has found room. */
+    let roomWaitMs = 0
+    let saved = checkpoint.record
     while (checkpoint.isOurs() && this.options.leads()) {
       const startedMs = this.options.clock.monotonicMs()
       try {
-        checkpoint.record = await this.runPage(checkpoint)
+        const page = await this.runPage(checkpoint, roomWaitMs > 0)
+        const hasMoved = page.record.cursor !== checkpoint.record.cursor
+        roomWaitMs = page.waitsForRoom ? computeRoomWaitMs(hasMoved ? 0 : roomWaitMs) : 0
+        checkpoint.record = page.record
         failedPages = 0
       } catch (error) {
         if (error instanceof PageRefused) continue
@@ -210,20 +234,51 @@ export class OperationRunner {
         checkpoint.record = { ...checkpoint.record, operation: failed, begun: undefined }
       }
       const { record } = checkpoint
-      const waitMs = Math.max(this.paceMs(record, start, startedMs), this.chooseRestMs(record))
+      const paceMs = this.paceMs(record, start, startedMs)
+      const waitMs = Math.max(paceMs, this.chooseRestMs(record), roomWaitMs)
       const isDue = startedMs + waitMs - checkpoint.writtenAtMs >= operationLimits.recordIntervalMs
       if (hasEnded(record.operation) || this.waitsForDisk(record))
         return await checkpoint.write(record)
-      if (isDue) await checkpoint.write(record)
-      await this.wait(checkpoint, waitMs)
+      if (isDue && record !== saved) {
+        await checkpoint.write(record)
+        saved = record
+      }
+      if (roomWaitMs === 0) await this.wait(checkpoint, waitMs)
+      else {
+        await this.waitWithoutPlace(id, checkpoint, waitMs)
+        start = this.markStart(record)
+      }
     }
   }
 
-  private async runPage(checkpoint: Checkpoint): Promise<OperationRecord> {
+  private markStart({ operation }: OperationRecord): RunStart {
+    return { atMs: this.options.clock.wallMs(), doneCount: Number(operation.succeededCount) }
+  }
+
+  /**
+   * A backfill of slow runs waits for hours, and one in a paused queue until somebody resumes it.
+   * If they kept their places, four of them would keep out every backup and bulk cancel.
+   */
+  private async waitWithoutPlace(id: string, checkpoint: Checkpoint, ms: number): Promise<void> {
+    this.waitingForRoom.add(id)
+    await this.wait(checkpoint, ms)
+    while (!this.hasFreePlace && this.mayGoOn(checkpoint)) await this.wait(checkpoint, paceStepMs)
+    this.waitingForRoom.delete(id)
+  }
+
+  private mayGoOn(checkpoint: Checkpoint): boolean {
+    return this.options.leads() && checkpoint.isOurs() && !checkpoint.isStopping
+  }
+
+  private async runPage(
+    checkpoint: Checkpoint,
+    hasWaited: boolean,
+  ): Promise<{ readonly record: OperationRecord; readonly waitsForRoom: boolean }> {
     const { record } = checkpoint
     const { request, cursor, begun } = record
     if (checkpoint.isStopping && begun === undefined) {
-      return { ...record, operation: markCancelled(record.operation, this.options.clock.wallMs()) }
+      const operation = markCancelled(record.operation, this.options.clock.wallMs())
+      return { record: { ...record, operation }, waitsForRoom: false }
     }
     const step = this.options.steps[request.kind]
     if (step === undefined) {
@@ -241,10 +296,14 @@ export class OperationRunner {
       }
     }
     const { operationId } = record.operation
-    const options = { operationId, onlyCounts, limit, timeoutMs, begun, begin }
+    const options = { operationId, onlyCounts, limit, timeoutMs, hasWaited, begun, begin }
     const page = await step(request, cursor, options)
+    const { waitsForRoom = false } = page
+    // A wait must neither fill the metadata log nor look like progress.
+    if (waitsForRoom && hasWaited && page.cursor === cursor) return { record, waitsForRoom }
     const known = this.options.storesTransfers?.() ? page : { ...page, transfer: undefined }
-    return applyPageResult({ ...record, begun: undefined }, known, this.options.clock.wallMs())
+    const nowMs = this.options.clock.wallMs()
+    return { record: applyPageResult({ ...record, begun: undefined }, known, nowMs), waitsForRoom }
   }
 
   /** Operations rest between their pages in a peak, unless they may be meant to end it. */
@@ -275,11 +334,15 @@ export class OperationRunner {
     const { clock } = this.options
     const untilMs = clock.monotonicMs() + waitMs
     for (let leftMs = waitMs; leftMs > 0; ) {
-      if (!this.options.leads() || !checkpoint.isOurs() || checkpoint.isStopping) return
+      if (!this.mayGoOn(checkpoint)) return
       await pause(clock, Math.min(leftMs, paceStepMs))
       leftMs = Math.min(leftMs - paceStepMs, untilMs - clock.monotonicMs())
     }
   }
+}
+
+function computeRoomWaitMs(lastWaitMs: number): number {
+  return Math.min(Math.max(2 * lastWaitMs, roomWaitMsMin), roomWaitMsMax)
 }
 
 /** Thrown if the operation was cancelled or taken over while a page was being listed. */
@@ -295,15 +358,16 @@ function applyPageResult(
   const plus = (count: string | number, more: number): string => String(Number(count) + more)
   const updateTime = toTimestamp(nowMs)
   const { failures, totalCount, succeededCount, unchangedCount, failedCount } = record.operation
-  const { scanned, detail = record.operation.detail } = page
+  const before = withoutPageState(record.operation)
+  const { scanned, detail = before.detail } = page
   const scannedBefore = record.cursor === '' ? 0 : (record.operation.scannedCount ?? 0)
   const running: OperationMessage = {
-    ...withoutTransfer(record.operation),
+    ...before,
     ...(page.transfer && { transfer: toTransferMessage(page.transfer) }),
     ...(scanned !== undefined && { scannedCount: plus(scannedBefore, scanned) }),
     state: 'OPERATION_STATE_RUNNING',
     updateTime,
-    detail,
+    detail: page.waitsForRoom === true ? detail + waitingNote : detail,
     // The notes of the count are dropped when the changes begin, which note the same again.
     notes: mergeNotes(record.cursor === '' ? [] : record.operation.notes, page.notes),
   }
@@ -365,9 +429,11 @@ function finishCounting(record: OperationRecord, nowMs: number): OperationRecord
   return { ...record, phase: 'change', cursor: '' }
 }
 
-function withoutTransfer(operation: OperationMessage): OperationMessage {
+/** Removes what is shown only until the next page. */
+function withoutPageState(operation: OperationMessage): OperationMessage {
   const { transfer, ...rest } = operation
-  return transfer === undefined ? operation : rest
+  const kept = transfer === undefined ? operation : rest
+  return { ...kept, detail: operation.detail.replace(waitingNote, '') }
 }
 
 function markSucceeded(operation: OperationMessage, nowMs: number): OperationMessage {
@@ -377,7 +443,7 @@ function markSucceeded(operation: OperationMessage, nowMs: number): OperationMes
 
 export function markCancelled(operation: OperationMessage, nowMs: number): OperationMessage {
   return {
-    ...withoutTransfer(operation),
+    ...withoutPageState(operation),
     state: 'OPERATION_STATE_CANCELLED',
     endTime: toTimestamp(nowMs),
   }
@@ -387,5 +453,5 @@ function markFailed(operation: OperationMessage, error: unknown, nowMs: number):
   const { code, message } = toRichStatus(error)
   const endTime = toTimestamp(nowMs)
   const status = { code, message, details: [] }
-  return { ...withoutTransfer(operation), state: 'OPERATION_STATE_FAILED', endTime, error: status }
+  return { ...withoutPageState(operation), state: 'OPERATION_STATE_FAILED', endTime, error: status }
 }

@@ -30,6 +30,7 @@ import {
   locateSchedule,
   notFound,
   readRun,
+  readBufferMax,
   readSchedule,
   type ReadSchedule,
   type ScheduleMethods,
@@ -75,7 +76,11 @@ export const scheduleActionMethods: ScheduleMethods = {
     const times = request.catchUp ? tryCompileTimes(context, read.schedule) : undefined
     const moment = { nowMs: resume.atMs, allowsOwedRuns: context.router.allows('owedRuns') }
     const meetsRepairs = request.catchUp && (await wouldWaitForRepairs(context, read, call))
-    const releasedCount = countReleasedRuns(read.schedule, times, moment, meetsRepairs)
+    const bufferMax = await readBufferMax(context, read, call)
+    const releasedCount = countReleasedRuns(read.schedule, times, moment, {
+      meetsRepairs,
+      bufferMax,
+    })
     if (request.validateOnly) {
       return { schedule: await buildScheduleReply(context, read, false, call), releasedCount }
     }
@@ -147,7 +152,7 @@ function countReleasedRuns(
   schedule: ScheduleRecord,
   times: ScheduleTimes | undefined,
   moment: Moment,
-  meetsRepairs: boolean,
+  { meetsRepairs, bufferMax }: { readonly meetsRepairs: boolean; readonly bufferMax: number },
 ): number {
   if (!schedule.paused) return 0
   const life = lifeOf(schedule)
@@ -158,7 +163,7 @@ function countReleasedRuns(
   const runs = times === undefined ? [] : planCatchUpRuns(schedule, times, moment)
   const areOwed = [...waiting, ...runs].some(({ isOwed }) => isOwed === true)
   if (areOwed) return Math.min(waiting.length + runs.length, runsLeft(life))
-  const { concurrentRunsMax, overlap, bufferMax } = life.policy
+  const { concurrentRunsMax, overlap } = life.policy
   const room = Math.max(0, concurrentRunsMax - life.runningCount)
   const isBuffering = overlap === 'BUFFER_ALL' || overlap === 'BUFFER_ONE'
   const buffered = isBuffering ? Math.min(waiting.length, bufferMax) : waiting.length

@@ -1,4 +1,6 @@
-// BackfillSchedule: runs the occurrences of a past time range, as a long-running operation.
+// BackfillSchedule: runs the occurrences of a past time range, as a long-running operation. Under
+// BUFFER_ALL, a page ends at the first run that finds no room, and the operation waits there
+// (SCHEDULE-23).
 //   SCHEDULE-10. A page of the operation may be processed twice. No occurrence runs twice, because
 //       its task's key is derived from its time.
 
@@ -8,7 +10,14 @@ import { timestampMs } from '#engine/kernel/wire-time'
 import type { Evaluator } from '#engine/schedule/index'
 import { findNewestTimes } from '#engine/leader/schedules/newest-times'
 import { ScheduleCache, type TimeSources } from '#engine/leader/schedules/schedule-times'
-import { type Command, lifeOf, occurrenceKey, type Outcome, wasPassedOver } from '#machine'
+import {
+  type Command,
+  hasRoomForBackfill,
+  lifeOf,
+  occurrenceKey,
+  type RunAnswer,
+  wasPassedOver,
+} from '#machine'
 import { apiLimits } from '#proto'
 import { buildFailure } from '../operations/bulk-step.ts'
 import { addNote } from '../operations/operation-notes.ts'
@@ -131,6 +140,14 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     if (schedule === undefined) {
       throw new SchedulerError('SCHEDULE_NOT_FOUND', `there is no schedule ${key} any more`)
     }
+    const definition = withStoredOverrides(schedule.template, request)
+    const life = lifeOf(schedule)
+    // A wait can last for days, so it only reads. An update of the policy may end it too.
+    const isBuffering = (details.overlap || life.policy.overlap) === 'BUFFER_ALL'
+    const hasRoom = (): boolean => hasRoomForBackfill(life, definition?.spec.length ?? 0)
+    if (options.hasWaited === true && isBuffering && !hasRoom()) {
+      return { succeeded: 0, unchanged: 0, failures: [], cursor, waitsForRoom: true }
+    }
     const { evaluator } = cache.timesOf(schedule)
     const isMoved = hasMovedRuns(schedule, evaluator)
     const wanted = options.onlyCounts ? countedPerPage : options.limit
@@ -139,21 +156,15 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     const { runs, movedTimes } = isMoved
       ? await planMovedBackfill({ context, name, schedule, evaluator, call }, times)
       : { runs: times.map((nominalMs) => ({ nominalMs })), movedTimes: [] }
-    const page: PageResult = {
-      succeeded: 0,
-      unchanged: times.length - runs.length,
-      failures: [],
-      cursor: times.length < limit ? undefined : times.at(-1)?.toString(),
-    }
-    for (const timeMs of movedTimes) addNote(page, 'RAN_ON_ANOTHER_DAY', occurrenceKey(key, timeMs))
-    if (runs.length === 0) return page
+    const plan = { key, times, movedTimes, cursor, isLast: times.length < limit }
+    if (runs.length === 0) return buildPage(plan, [])
     if (options.onlyCounts) {
+      const page = buildPage(plan, [])
       if (isMoved) return { ...page, succeeded: runs.length }
       const open = await findTimesWithoutRun(context, name, times, options)
-      for (const { nominalMs } of lifeOf(schedule).buffer) open.delete(nominalMs)
+      for (const { nominalMs } of life.buffer) open.delete(nominalMs)
       return { ...page, succeeded: open.size }
     }
-    const definition = withStoredOverrides(schedule.template, request)
     // After a restore, the old cluster may already have made these runs. Dating an at-most-once run
     // in the lost period makes the shard treat it as possibly run (RESTORED-1).
     const isOnce = (definition ?? schedule.template).guarantee === 'AT_MOST_ONCE'
@@ -170,8 +181,11 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
       requestHash: 0,
     }
     const { outcome } = await writeSchedule(context, name, command, call)
-    const tally = tallyOutcome(key, outcome)
-    return { ...page, ...tally, unchanged: page.unchanged + tally.unchanged }
+    if (outcome?.ok !== true) {
+      // The page is retried with the schedule's new definition.
+      throw new SchedulerError('PROPOSAL_DROPPED', `schedule ${key} was changed meanwhile`)
+    }
+    return buildPage(plan, outcome.runs ?? [])
   }
 }
 
@@ -218,16 +232,36 @@ function listPageTimes(
   return times
 }
 
-function tallyOutcome(key: string, outcome: Outcome | undefined): Omit<PageResult, 'cursor'> {
-  if (outcome?.ok !== true) {
-    // The page is retried with the schedule's new definition.
-    throw new SchedulerError('PROPOSAL_DROPPED', `schedule ${key} was changed meanwhile`)
-  }
-  const runs = outcome.runs ?? []
+interface PagePlan {
+  readonly key: string
+  /** The cursor before the page. */
+  readonly cursor: string
+  readonly times: readonly number[]
+  readonly movedTimes: readonly number[]
+  readonly isLast: boolean
+}
+
+/** Builds the result of a page's times, up to the first that has found no room. */
+function buildPage(
+  { key, cursor, times, movedTimes, isLast }: PagePlan,
+  answers: readonly { readonly nominalMs: number; readonly answer: RunAnswer }[],
+): PageResult {
+  const refused = answers.find(({ answer }) => answer === 'NO_ROOM')
+  const handled = refused === undefined ? times : times.slice(0, times.indexOf(refused.nominalMs))
   const message = 'it was skipped, by the overlap policy; BUFFER_ALL runs one after the other'
-  const failures = runs
+  const failures = answers
     .filter(({ answer }) => answer === 'SKIPPED')
     .map(({ nominalMs }) => buildFailure(occurrenceKey(key, nominalMs), message))
-  const unchanged = runs.filter(({ answer }) => answer === 'EXISTS').length
-  return { succeeded: runs.length - failures.length - unchanged, unchanged, failures }
+  const made = answers.filter(({ answer }) => answer === 'STARTED' || answer === 'BUFFERED')
+  const page: PageResult = {
+    succeeded: made.length,
+    unchanged: handled.length - made.length - failures.length,
+    failures,
+    cursor: isLast && refused === undefined ? undefined : String(handled.at(-1) ?? cursor),
+    waitsForRoom: refused !== undefined,
+  }
+  for (const timeMs of movedTimes) {
+    if (handled.includes(timeMs)) addNote(page, 'RAN_ON_ANOTHER_DAY', occurrenceKey(key, timeMs))
+  }
+  return page
 }

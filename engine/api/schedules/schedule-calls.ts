@@ -15,6 +15,8 @@ import type { ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { formatEtag } from '#engine/shard/task-output'
 import {
   areRepairsInTheWay,
+  isBeingBackfilled,
+  limits,
   type Command,
   buildInitialTask,
   lifeOf,
@@ -128,6 +130,22 @@ export async function wouldWaitForRepairs(
   const keys = life.runs.map((nominalMs) => occurrenceKey(key, nominalMs))
   const { tasks } = await readShard(context, shard, { tasks: keys }, call)
   return areRepairsInTheWay(life, (nominalMs) => tasks[life.runs.indexOf(nominalMs)])
+}
+
+/** Returns how many runs BUFFER_ALL would keep now, apart from backfilled ones (SCHEDULE-24). */
+export async function readBufferMax(
+  context: ShardContext,
+  { shard, key, schedule }: ReadSchedule,
+  call: CallContext,
+): Promise<number> {
+  const life = lifeOf(schedule)
+  const { overlap, bufferMax } = life.policy
+  if (overlap !== 'BUFFER_ALL' || context.router.level < rulesSince.backfillsWaitForRoom)
+    return bufferMax
+  const keys = life.runs.map((nominalMs) => occurrenceKey(key, nominalMs))
+  const { tasks } = await readShard(context, shard, { tasks: keys }, call)
+  const readRun = (nominalMs: number) => tasks[life.runs.indexOf(nominalMs)]
+  return isBeingBackfilled(life, readRun) ? limits.bufferedRunsMax : bufferMax
 }
 
 export async function writeSchedule(

@@ -6,8 +6,10 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
+import type { OperationMessage } from '#engine/catalog/operation-record'
 import { timestampMs, toDuration } from '#engine/kernel/wire-time'
 import { ScheduleModel } from '#engine/leader/testing/schedule-model'
+import { until } from '#engine/testing/solo-raft-group'
 import type { OverlapPolicy, SchedulePolicy } from '#machine'
 import { listSeeds } from '#seeds'
 import { playCalendarRepairs } from '../testing/random-calendar-repairs.ts'
@@ -109,11 +111,16 @@ const repairActions: typeof actions = [
   [15, passPeriod],
 ]
 
+/** Nor does it often fill a buffer with both regular and backfilled runs. */
+const backfillActions: typeof actions = [...repairActions, [3, backfill], [1, pause], [2, resume]]
+
 async function pause({ prng, model, fixture }: World): Promise<void> {
   const { nowMs } = fixture
   const untilMs = prng.pick([0, nowMs + 50_000])
-  const until = untilMs === 0 ? null : at(untilMs)
-  await fixture.schedules('PauseSchedule', { scheduleId, until })
+  await fixture.schedules('PauseSchedule', {
+    scheduleId,
+    until: untilMs === 0 ? null : at(untilMs),
+  })
   model.pause(nowMs, untilMs)
 }
 
@@ -165,8 +172,32 @@ async function backfill({ prng, model, fixture, backfilled }: World): Promise<vo
     maxPerSecond: 1_000,
     overlapPolicy: `OVERLAP_POLICY_${overlap}`,
   }
-  await runOperation(fixture, 'ScheduleService/BackfillSchedule', request)
-  for (const timeMs of model.backfill(fromMs, untilMs, overlap)) backfilled.add(timeMs)
+  const { times, waits } = model.backfill(fromMs, untilMs, overlap)
+  for (const timeMs of times) backfilled.add(timeMs)
+  if (waits) await cancelWhileWaiting(fixture, request, times.length)
+  else await runOperation(fixture, 'ScheduleService/BackfillSchedule', request)
+}
+
+/** The model cannot say when a waiting backfill goes on, so it is cancelled after one page. */
+async function cancelWhileWaiting(
+  fixture: ScheduleFixture,
+  request: object,
+  count: number,
+): Promise<void> {
+  type Answer = { readonly operation: OperationMessage }
+  const { replica } = fixture.shard
+  const { operationId } = (await fixture.schedules<Answer>('BackfillSchedule', request)).operation
+  const indexBefore = replica.appliedIndex
+  fixture.operate()
+  await until(() => replica.appliedIndex > indexBefore)
+  const { operation } = await fixture.ask<Answer>('OperationService/CancelOperation', {
+    operationId,
+  })
+  const { state, succeededCount, failedCount } = operation
+  assert.deepEqual(
+    [state, succeededCount, failedCount],
+    ['OPERATION_STATE_CANCELLED', `${count}`, '0'],
+  )
 }
 
 async function restart(world: World): Promise<void> {
@@ -277,7 +308,12 @@ async function play(t: TestContext, seed: number, mix = actions): Promise<void> 
   const { fixture } = await startAtLevel(t)
   const prng = createPrng(seed)
   const skipping = { overlap: 'SKIP', catchup: 'ONCE', runsMax: 0, pauseAfterFailures: 0 } as const
-  const policy = { ...policyOf(prng), ...(mix === repairActions && skipping) }
+  const buffering = { overlap: 'BUFFER_ALL', bufferMax: 2, runsMax: 0 } as const
+  const policy = {
+    ...policyOf(prng),
+    ...(mix === repairActions && skipping),
+    ...(mix === backfillActions && buffering),
+  }
   const everyMs = everyMsOf(prng)
   await fixture.schedules('CreateSchedule', { schedule: definitionOf(policy, everyMs) })
   const model = new ScheduleModel(policy, everyMs, fixture.nowMs)
@@ -309,4 +345,9 @@ for (const seed of listSeeds(3)) {
     playTimeChanges(t, seed))
   test(`backfills run each time once, however the calendar changes, seed ${seed}`, (t) =>
     playCalendarRepairs(t, seed))
+}
+
+for (const seed of listSeeds(1)) {
+  test(`a full buffer with backfilled runs is what the model says, seed ${seed}`, (t) =>
+    play(t, seed, backfillActions))
 }

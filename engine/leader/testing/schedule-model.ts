@@ -13,6 +13,7 @@ export interface ModelRun {
   wasAttempted?: boolean
   isRedriven?: boolean
   isRepair?: boolean
+  isBackfilled?: boolean
   /** The id of the child that the run waits for. A worker holds that child's lease. */
   member?: string
 }
@@ -20,6 +21,8 @@ export interface ModelRun {
 interface Waiting {
   readonly nominalMs: number
   readonly isOwn: boolean
+  /** Whether a redriven run was backfilled at first. */
+  readonly wasBackfilled?: boolean | undefined
   readonly kind?: 'OWED' | 'BACKFILL' | 'REDRIVEN' | 'AFTER_REPAIRS' | undefined
 }
 
@@ -199,9 +202,13 @@ export class ScheduleModel {
         this.addToBuffer(run, { max: 1, reason: 'BUFFER_FULL' })
         return
       case 'BUFFER_ALL': {
-        const kinds = [undefined, 'BACKFILL', 'AFTER_REPAIRS'] as const
-        const count = kinds.flatMap((kind) => this.waiting(kind)).length
-        if (count >= this.policy.bufferMax) this.skip(run.nominalMs, 'BUFFER_FULL')
+        const count = this.waiting(undefined).length + this.waiting('AFTER_REPAIRS').length
+        const isBackfilling =
+          run.kind === 'BACKFILL' ||
+          this.waiting('BACKFILL').length > 0 ||
+          this.runs.some(({ isBackfilled }) => isBackfilled)
+        if (count >= this.policy.bufferMax && !isBackfilling)
+          this.skip(run.nominalMs, 'BUFFER_FULL')
         else this.buffer.push(run)
         return
       }
@@ -220,16 +227,27 @@ export class ScheduleModel {
     }
   }
 
-  /** Submits the range's occurrences that have not run to the overlap policy, and returns them. */
-  backfill(fromMs: number, untilMs: number, overlap: OverlapPolicy): number[] {
-    return this.timesBetween(fromMs - 1, untilMs - 1).filter((nominalMs) => {
-      if (this.buffer.some((run) => run.nominalMs === nominalMs)) return false
+  /**
+   * Submits the range's occurrences that have not run to the overlap policy, and returns them. It
+   * stops where the backfill has to wait for room.
+   */
+  backfill(
+    fromMs: number,
+    untilMs: number,
+    overlap: OverlapPolicy,
+  ): { readonly times: number[]; readonly waits: boolean } {
+    const times: number[] = []
+    for (const nominalMs of this.timesBetween(fromMs - 1, untilMs - 1)) {
+      if (this.buffer.some((run) => run.nominalMs === nominalMs)) continue
       const run = this.ends.get(nominalMs)?.run
       const wasGivenUp = this.outcomes.get(nominalMs) === 'EXPIRED' || run?.isReplaced === true
-      if (this.hasRun(nominalMs) && (!wasGivenUp || run?.wasAttempted === true)) return false
+      if (this.hasRun(nominalMs) && (!wasGivenUp || run?.wasAttempted === true)) continue
+      const isFull = !this.hasRoom && this.waiting('BACKFILL').length >= this.policy.bufferMax
+      if (overlap === 'BUFFER_ALL' && isFull) return { times, waits: true }
       this.applyOverlap({ nominalMs, isOwn: false, kind: 'BACKFILL' }, overlap)
-      return true
-    })
+      times.push(nominalMs)
+    }
+    return { times, waits: false }
   }
 
   /** Records that the run's own attempt has succeeded. The run lasts until its child has ended. */
@@ -274,8 +292,8 @@ export class ScheduleModel {
   }
 
   redrive(failed: ModelRun): void {
-    const { nominalMs, member } = failed
-    const run = { nominalMs, isOwn: false, kind: 'REDRIVEN' } as const
+    const { nominalMs, member, isBackfilled: wasBackfilled } = failed
+    const run = { nominalMs, isOwn: false, kind: 'REDRIVEN', wasBackfilled } as const
     this.ends.delete(nominalMs)
     this.outcomes.set(nominalMs, 'RUNS')
     if (member !== undefined) this.runs.push({ ...failed, isRedriven: true, isRepair: true })
@@ -336,7 +354,7 @@ export class ScheduleModel {
     if (at >= 0) this.buffer.splice(at, 0, ...this.buffer.splice(-1))
   }
 
-  private start({ nominalMs, isOwn, kind }: Waiting): void {
+  private start({ nominalMs, isOwn, kind, wasBackfilled = false }: Waiting): void {
     const isRedriven = kind === 'REDRIVEN'
     if (!isRedriven) this.created.delete(nominalMs)
     this.created.add(nominalMs)
@@ -348,6 +366,7 @@ export class ScheduleModel {
       isReplaced: false,
       isRedriven,
       isRepair: isRedriven || kind === 'BACKFILL',
+      isBackfilled: wasBackfilled || kind === 'BACKFILL',
       wasAttempted: isRedriven,
     })
     if (isOwn) this.ownRuns += 1
@@ -369,6 +388,11 @@ export class ScheduleModel {
     this.ends.set(run.nominalMs, { run, atMs: nowMs })
     const isBusy = this.hasWorkers && (run.isLeased || run.member !== undefined)
     if (how === 'CANCELLED' && isBusy && this.buffer.length > 0) this.stopping.push(run)
+    const waitingCount = this.buffer.length - this.waiting('REDRIVEN').length
+    if (run.isBackfilled === true && waitingCount > this.policy.bufferMax) {
+      const backfilled = this.waiting('BACKFILL')
+      this.buffer = [...this.buffer.filter((one) => !backfilled.includes(one)), ...backfilled]
+    }
     if (how === 'COMPLETED' && run.isRedriven !== true) {
       this.failuresInRow = 0
       this.failuresForgiven = 0

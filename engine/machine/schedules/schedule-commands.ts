@@ -15,6 +15,7 @@ import type {
   PauseSchedule,
   RemoveSchedule,
   ResumeSchedule,
+  RunAnswer,
   ScheduleStep,
   StepItem,
   StepSchedule,
@@ -483,13 +484,15 @@ export function triggerSchedule(state: State, command: TriggerSchedule): Outcome
   if (refused !== undefined) return refused
   if (definition !== undefined) assertDefinition(definition)
   const overlap = command.overlap ?? life.policy.overlap
-  const runs = command.runs.map(({ nominalMs: wantedMs, fireAtMs, listedTimes }) => {
+  const runs: { nominalMs: number; answer: RunAnswer }[] = []
+  for (const { nominalMs: wantedMs, fireAtMs, listedTimes } of command.runs) {
     const nominalMs = isExact ? wantedMs : findFreeNominalTime(state, schedule, wantedMs)
     const offer = { nominalMs, fireAtMs, source, overlap, definition, listedTimes }
     const answer = offerRun(state, schedule, offer)
     processEndedTasks(state)
-    return { nominalMs, answer }
-  })
+    runs.push({ nominalMs, answer })
+    if (answer === 'NO_ROOM') break
+  }
   if (hash !== 0) {
     const made = runs.map(({ nominalMs }) => ({ hash, nominalMs }))
     const triggers = [...lifeOf(schedule).triggers, ...made].slice(-limits.idempotencyRecordsMax)

@@ -14,6 +14,12 @@
 //   SCHEDULE-16. The same holds for occurrences that fall due while a paused cluster or queue holds
 //       the schedule's runs back, and afterwards until those runs have ended.
 
+import {
+  countBuffered,
+  hasRoomForBackfill,
+  isBeingBackfilled,
+  reorderAfterBackfilledRun,
+} from './backfill-room.ts'
 import { buildInheritedFields, wasPassedOver } from './buffered-runs.ts'
 import { insertCallback } from '../tasks/callbacks.ts'
 import type { RunAnswer, StepItem } from '../command.ts'
@@ -133,13 +139,8 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
     }
     case 'BUFFER_ONE':
       return buffer(state, schedule, { run, max: 1, reason: 'BUFFER_FULL' })
-    case 'BUFFER_ALL': {
-      const { length } = life.buffer.filter((one) => one.isOwed !== true && !one.isRedriven)
-      const bytes = bufferedBytes(life.buffer) + (definition?.spec.length ?? 0)
-      const isFull = length >= life.policy.bufferMax || bytes > limits.bufferedBytesMax
-      if (isFull) return skipOffer(state, schedule, offer, 'BUFFER_FULL')
-      return buffer(state, schedule, { run, max: length + 1, reason: 'BUFFER_FULL' })
-    }
+    case 'BUFFER_ALL':
+      return bufferIfRoom(state, schedule, run)
     case 'CANCEL_OTHER': {
       replaceOldest(state, life, schedule)
       const max = life.policy.concurrentRunsMax
@@ -151,6 +152,29 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
       return startRun(state, schedule, run)
     }
   }
+}
+
+/** Applies BUFFER_ALL, which never pushes a waiting run out of the buffer. */
+function bufferIfRoom(state: State, schedule: ScheduleRecord, run: BufferedRun): RunAnswer {
+  const life = lifeOf(schedule)
+  const ownBytes = run.definition?.spec.length ?? 0
+  if (run.source === 'BACKFILL' && isRuleActive(state, 'backfillsWaitForRoom')) {
+    if (!hasRoomForBackfill(life, ownBytes)) return 'NO_ROOM'
+  } else if (
+    isBufferFull(state, schedule) ||
+    bufferedBytes(life.buffer) + ownBytes > limits.bufferedBytesMax
+  )
+    return skipOffer(state, schedule, run, 'BUFFER_FULL')
+  return buffer(state, schedule, { run, max: Infinity, reason: 'BUFFER_FULL' })
+}
+
+function isBufferFull(state: State, schedule: ScheduleRecord): boolean {
+  const life = lifeOf(schedule)
+  const { backfilled, others } = countBuffered(life)
+  if (backfilled + others < life.policy.bufferMax) return false
+  if (!isRuleActive(state, 'backfillsWaitForRoom') || others >= limits.bufferedRunsMax) return true
+  // One slow backfilled run can outlast many periods (SCHEDULE-24).
+  return !isBeingBackfilled(life, (ms) => state.tasks.read(occurrenceKey(schedule.key, ms)))
 }
 
 function waitsForRepairs(state: State, schedule: ScheduleRecord, { source }: Occurrence): boolean {
@@ -426,6 +450,9 @@ export function handleRunEnded(state: State, task: TaskRecord): void {
     const change = isRedriven ? { ...ended, counts, failuresInRow, failuresForgiven } : ended
     updateScheduleLife(state, schedule, Object.assign(change, outcome))
     if (task.state === 'CANCELLED') keepSlotWhileStopping(state, schedule, task)
+    if (origin.run?.source === 'BACKFILL' && isRuleActive(state, 'backfillsWaitForRoom')) {
+      updateScheduleLife(state, schedule, { buffer: reorderAfterBackfilledRun(lifeOf(schedule)) })
+    }
   }
   if (!isRedriven && !hasFailedInDoubt(state, task)) {
     notifyScheduleEvents(state, schedule, task)

@@ -1,0 +1,62 @@
+// Shares a schedule's buffer between a backfill under BUFFER_ALL and the schedule's other runs. A
+// backfill offers its runs much faster than they end, so it keeps the buffer full for a long time.
+//   SCHEDULE-23. A backfilled run that finds no room is refused and not skipped, so that the
+//       backfill can offer it again. Backfilled runs have `bufferMax` places of their own.
+//   SCHEDULE-24. While a backfilled run is buffered or unfinished, BUFFER_ALL skips another run
+//       only if `limits.bufferedRunsMax` of them wait.
+
+import { limits } from '../limits.ts'
+import type { TaskRecord } from '../records/records.ts'
+import type { BufferedRun, ScheduleLife } from '../records/schedule-records.ts'
+import { bufferedBytes } from '../store/record-sizes.ts'
+import { hasFreeSlot } from './run-slots.ts'
+
+const isBackfilled = (run: BufferedRun): boolean => run.source === 'BACKFILL'
+
+/** Counts the runs to which `bufferMax` applies. Owed and redriven runs have their own limits. */
+export function countBuffered({ buffer }: ScheduleLife): { backfilled: number; others: number } {
+  const counted = buffer.filter((run) => run.isOwed !== true && !run.isRedriven)
+  const backfilled = counted.filter(isBackfilled).length
+  return { backfilled, others: counted.length - backfilled }
+}
+
+/** Returns whether a backfilled run, with so many bytes of overrides, can start or wait. */
+export function hasRoomForBackfill(life: ScheduleLife, overrideBytes: number): boolean {
+  if (hasFreeSlot(life)) return true
+  if (bufferedBytes(life.buffer) + overrideBytes > limits.bufferedBytesMax) return false
+  return countBuffered(life).backfilled < life.policy.bufferMax
+}
+
+/**
+ * Returns whether a backfilled run is buffered or unfinished. `readRun` returns the task of an
+ * unfinished run.
+ */
+export function isBeingBackfilled(
+  { buffer, runs }: ScheduleLife,
+  readRun: (nominalMs: number) => TaskRecord | undefined,
+): boolean {
+  if (buffer.some(isBackfilled)) return true
+  return runs.some((nominalMs) => readRun(nominalMs)?.origin?.run?.source === 'BACKFILL')
+}
+
+/**
+ * Returns the order of the buffer after a backfilled run has ended. Runs start in the order of
+ * their arrival while they all fit within `bufferMax`, so a few missed months are charged before
+ * the next one. But behind a thousand slow runs, regular occurrences would pile up until they are
+ * skipped. So beyond that number, the other runs that wait now move ahead. Those that arrive later
+ * stay behind the next backfilled run, so the backfill always makes progress.
+ *
+ * If regular runs take longer than their period, each such turn is longer than the last. Turns end
+ * when those runs fill the largest buffer. The backfill then finishes, and `bufferMax` holds again.
+ */
+export function reorderAfterBackfilledRun({
+  buffer,
+  policy,
+}: ScheduleLife): readonly BufferedRun[] {
+  const others = buffer.filter((run) => !isBackfilled(run))
+  // Owed runs count here. After a pause of the queue, every occurrence is owed until the backfill
+  // has ended (SCHEDULE-16).
+  const count = buffer.filter((run) => !run.isRedriven).length
+  if (count <= policy.bufferMax || others.length >= limits.bufferedRunsMax) return buffer
+  return [...others, ...buffer.filter(isBackfilled)]
+}
