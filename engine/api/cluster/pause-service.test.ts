@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { clusterPauseInForce, formatPauseWarning } from '#engine/catalog/cluster-pause'
+import { encodeOperation, type OperationKind } from '#engine/catalog/operation-record'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
@@ -120,6 +121,24 @@ test('a write that is in flight when the refusal begins is not acknowledged (CUT
   await pause({ refuseWrites: true })
   commit.resolve()
   await assert.rejects(write, { code: 'OUTCOME_UNKNOWN' })
+})
+
+test('an operation prevents a refusal of writes, and nobody is told to wait for a stuck one', async () => {
+  const advice: [OperationKind, RegExp][] = [
+    ['OPERATION_KIND_CANCEL_TASKS', /during op: wait for that, or cancel it$/],
+    ['OPERATION_KIND_BACKFILL', /during op: .*a backfill .* resume the cluster first$/],
+  ]
+  for (const [kind, expected] of advice) {
+    const { store, pause } = start()
+    const codec = apiCodec('Operation')
+    const operation = codec.decode(codec.encode({ operationId: 'op', kind }))
+    const limits = { dryRun: false, maxAffected: 0, maxPerSecond: 0 }
+    const request = { kind, namespace: 'default', details: {}, ...limits }
+    const value = encodeOperation({ operation, request, phase: 'change', cursor: '' })
+    const changes = [{ kind: 'operation', key: 'op', expected: 'absent', value }] as const
+    await store.change({ changes, requestHash: 0, atMs: 0 })
+    await assert.rejects(pause({ refuseWrites: true }), expected)
+  }
 })
 
 test('writes can not be refused while an older node might ignore that', async () => {

@@ -9,7 +9,7 @@ import {
   putClusterPause,
   refusesWrites,
 } from '#engine/catalog/cluster-pause'
-import { listUnfinishedBulkOperations } from '#engine/catalog/operation-record'
+import { decodeOperation, listUnfinishedBulkOperations } from '#engine/catalog/operation-record'
 import { invitationOf } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
 import type { Router } from '#engine/cluster/router'
@@ -82,7 +82,17 @@ export const pauseMethods: Methods<'ClusterService', PauseContext> = {
 function assertNoBulkOperation({ store }: ResourceContext): void {
   const ids = listUnfinishedBulkOperations(store.table)
   if (ids.length === 0) return
-  const message = `writes can not be refused during ${ids.join(', ')}: wait for that, or cancel it`
+  const hasBackfill = ids.some((id) => {
+    const found = store.table.get('operation', id)
+    return found && decodeOperation(found.value).request.kind === 'OPERATION_KIND_BACKFILL'
+  })
+  // schedctl has paused the cluster by now, so no run ends and makes room (SCHEDULE-23).
+  const advice = hasBackfill
+    ? '; a backfill that waits for earlier runs can not end during a pause, so to wait for it, ' +
+      'resume the cluster first'
+    : ''
+  const message =
+    `writes can not be refused during ${ids.join(', ')}: wait for that, or cancel it` + advice
   throw new SchedulerError('RESOURCE_BUSY', message)
 }
 
