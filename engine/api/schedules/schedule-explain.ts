@@ -211,15 +211,15 @@ async function explainRecordedOccurrence(
 }
 
 /**
- * Explains the runs that block later occurrences while they wait for a retry, a worker or their
- * child tasks.
+ * Explains the runs that block later occurrences while they wait for their start, a retry or
+ * their child tasks.
  */
 async function explainBlockingRuns(
   context: ScheduleContext,
   read: ReadSchedule,
   call: CallContext,
 ): Promise<Explanation[]> {
-  const { policy, runningCount, runs } = lifeOf(read.schedule)
+  const { policy, runningCount, runs, buffer } = lifeOf(read.schedule)
   if (policy.overlap === 'ALLOW_ALL' || runningCount < policy.concurrentRunsMax) return []
   const fate = {
     SKIP: (await wouldWaitForRepairs(context, read, call))
@@ -234,11 +234,16 @@ async function explainBlockingRuns(
   const { tasks, clockMs } = await readShard(context, read.shard, { tasks: keys }, call)
   return tasks.flatMap((task) => {
     const handler = task?.definition.extra?.handler
-    if (task !== undefined && handler && visibleState(task, clockMs) === 'READY') {
+    // Every webhook is due for a moment, so it is named only if it holds other runs up.
+    const matters = Boolean(handler) || buffer.length > 0
+    if (task !== undefined && matters && visibleState(task, clockMs) === 'READY') {
       const id = idOf(task.key)
+      const what = handler
+        ? `no worker with the handler ${handler} has taken it`
+        : 'has not started'
       const message =
-        `run ${id} is due, but no worker with the handler ${handler} has taken it; until it is ` +
-        `over ${fate}: "schedctl task explain ${id}" says why it waits`
+        `run ${id} is due, but ${what}; until it is over ${fate}: ` +
+        `"schedctl task explain ${id}" says why it waits`
       return [buildExplanation('RUN_NOT_TAKEN', message, task.nextAttemptAtMs)]
     }
     if (task !== undefined && isBlocked(task)) {
