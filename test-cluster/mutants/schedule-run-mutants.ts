@@ -204,6 +204,14 @@ export const scheduleRunMutants: readonly Mutant[] = [
     effect: 'a schedule that cannot keep up makes 10,000 runs for each backfilled one',
   },
   {
+    id: 'waiting-backfill-repeats-removed-run',
+    rule: 'SCHEDULE-25',
+    file: 'engine/api/schedules/schedule-backfill.ts',
+    find: '!isCovered(before, nominalMs)',
+    replace: '!isCovered([], nominalMs)',
+    effect: 'a finished run is repeated if its retention ends while a backfill waits',
+  },
+  {
     id: 'waiting-backfill-keeps-its-place',
     rule: 'OPERATION-5',
     file: 'engine/api/operations/operation-runner.ts',

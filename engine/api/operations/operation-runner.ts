@@ -79,6 +79,8 @@ export interface PageResult {
   readonly transfer?: TransferProgress | undefined
   /** True if the page stopped at its cursor because there is no room for more now. */
   readonly waitsForRoom?: boolean
+  /** Replaces the request's details, so that later pages know what this one has found. */
+  readonly details?: OperationRequest['details']
 }
 
 export interface PageOptions {
@@ -303,7 +305,9 @@ export class OperationRunner {
     if (waitsForRoom && hasWaited && page.cursor === cursor) return { record, waitsForRoom }
     const known = this.options.storesTransfers?.() ? page : { ...page, transfer: undefined }
     const nowMs = this.options.clock.wallMs()
-    return { record: applyPageResult({ ...record, begun: undefined }, known, nowMs), waitsForRoom }
+    const { details = request.details } = page
+    const next = { ...record, request: { ...request, details }, begun: undefined }
+    return { record: applyPageResult(next, known, nowMs), waitsForRoom }
   }
 
   /** Operations rest between their pages in a peak, unless they may be meant to end it. */

@@ -72,6 +72,13 @@ async function setUp(t: TestContext, level: number = latestLevel, more: object =
       )
       return operation.operationId
     },
+    /** Lets the time between two checkpoints pass, until the operation has saved that it waits. */
+    awaitSavedWait: async (id: string): Promise<void> => {
+      await fixture.pass(1_000)
+      await runUntil(() => fixture.operation(id)?.detail.includes('it waits') === true)
+    },
+    remove: (minute: number) =>
+      fixture.ask('TaskService/DeleteTask', { taskId: runId(startMs + minute * minuteMs) }),
     /** Returns the final state, and the counts of succeeded, unchanged and failed runs. */
     awaitEnd: async (id: string): Promise<string> => {
       await runUntil(() => Boolean(fixture.operation(id)?.endTime))
@@ -142,6 +149,35 @@ test('two waiting backfills outlast a restart and a pause, and run each time onc
   await call('ScheduleService/PauseSchedule', { scheduleId })
   assert.equal((await complete(7)).split(' ').sort().join(' '), '-1 -2 -3 -4 -5 -6 -7')
   for (const id of [first, second]) assert.match(await awaitEnd(id), /^SUCCEEDED \d \d 0$/)
+})
+
+for (const newestFirst of [false, true]) {
+  test(`a backfill repeats no run whose record is removed while it waits, newest first: ${newestFirst} (SCHEDULE-25)`, async (t) => {
+    const { backfill, complete, awaitEnd, awaitBuffer, awaitSavedWait, remove, restart } =
+      await setUp(t)
+    const [from, last] = newestFirst ? [-8, -7] : [-3, -2]
+    const earlier = await backfill(from, last)
+    await complete(2)
+    await awaitEnd(earlier)
+    const id = await backfill(-9, -1, { newestFirst })
+    await awaitBuffer(newestFirst ? '-2 -3' : '-8 -7')
+    await awaitSavedWait(id)
+    for (const minute of [from, last]) await remove(minute)
+    await restart()
+    assert.equal(await complete(7), newestFirst ? '-1 -2 -3 -4 -5 -6 -9' : '-9 -8 -7 -6 -5 -4 -1')
+    assert.equal(await awaitEnd(id), 'SUCCEEDED 7 2 0')
+  })
+}
+
+test('the explanation of a schedule names the webhook that holds a backfill up', async (t) => {
+  const taskTemplate = { target: { webhook: { url: 'https://example.com/' } } }
+  const { backfill, awaitBuffer, call } = await setUp(t, latestLevel, { taskTemplate })
+  await backfill(-7, -1)
+  await awaitBuffer('-6 -5')
+  type Answer = { readonly explanations: readonly { readonly message: string }[] }
+  const { explanations } = await call<Answer>('ScheduleService/ExplainSchedule', { scheduleId })
+  const text = explanations.map(({ message }) => message).join('\n')
+  assert.match(text, /is due, but has not started; .* "schedctl task explain s@\S+" says why/)
 })
 
 test('a cancel, an update or a deletion ends the wait of a backfill', async (t) => {

@@ -4,6 +4,7 @@
 //   SCHEDULE-10. A page of the operation may be processed twice. No occurrence runs twice, because
 //       its task's key is derived from its time.
 
+import { rulesSince } from '#base/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
@@ -41,6 +42,12 @@ import {
   encodeOverrides,
   withStoredOverrides,
 } from '../tasks/input/task-overrides.ts'
+import {
+  addCoveredTimes,
+  computeRangesMax,
+  type CoveredRange,
+  isCovered,
+} from './covered-ranges.ts'
 import { computeMovedPageMax, hasMovedRuns, planMovedBackfill } from './moved-backfill.ts'
 import { type Overlap, parseOverlapPolicy } from './schedule-actions.ts'
 import {
@@ -66,6 +73,8 @@ interface Details {
    * lost, during which the old cluster may have continued this backfill.
    */
   readonly lostMs?: number
+  /** The times that had a run when the operation counted them (SCHEDULE-25). */
+  readonly covered?: readonly CoveredRange[]
 }
 
 export const backfillMethods: ScheduleMethods = {
@@ -153,18 +162,29 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     const wanted = options.onlyCounts ? countedPerPage : options.limit
     const limit = isMoved ? Math.min(wanted, computeMovedPageMax(schedule)) : wanted
     const times = listPageTimes(evaluator, details, cursor, limit)
-    const { runs, movedTimes } = isMoved
+    const { runs: planned, movedTimes } = isMoved
       ? await planMovedBackfill({ context, name, schedule, evaluator, call }, times)
       : { runs: times.map((nominalMs) => ({ nominalMs })), movedTimes: [] }
     const plan = { key, times, movedTimes, cursor, isLast: times.length < limit }
-    if (runs.length === 0) return buildPage(plan, [])
+    const { covered: before = [] } = details
     if (options.onlyCounts) {
-      const page = buildPage(plan, [])
-      if (isMoved) return { ...page, succeeded: runs.length }
-      const open = await findTimesWithoutRun(context, name, times, options)
+      const open = isMoved
+        ? new Set(planned.map(({ nominalMs }) => nominalMs))
+        : await findTimesWithoutRun(context, name, times, options)
       for (const { nominalMs } of life.buffer) open.delete(nominalMs)
-      return { ...page, succeeded: open.size }
+      const page = { ...buildPage(plan, []), succeeded: open.size }
+      const mayWait = isBuffering && context.router.level >= rulesSince.backfillsWaitForRoom
+      if (!mayWait || request.dryRun) return page
+      const previousMs = cursor === '' ? undefined : Number(cursor)
+      const covered = addCoveredTimes(
+        before,
+        { previousMs, times, open },
+        computeRangesMax(request),
+      )
+      return { ...page, details: { ...request.details, covered } }
     }
+    const runs = planned.filter(({ nominalMs }) => !isCovered(before, nominalMs))
+    if (runs.length === 0) return buildPage(plan, [])
     // After a restore, the old cluster may already have made these runs. Dating an at-most-once run
     // in the lost period makes the shard treat it as possibly run (RESTORED-1).
     const isOnce = (definition ?? schedule.template).guarantee === 'AT_MOST_ONCE'
