@@ -107,7 +107,7 @@ async function crash(api: Api): Promise<void> {
 }
 
 async function purge(guest: Guest): Promise<void> {
-  const listActive = "systemctl list-units --state=active --plain --no-legend 'schedd*'"
+  const listActive = "systemctl list-units --state=active --plain --no-legend '*schedd*'"
   assert.match(await guest.run(listActive), /schedd\.service[^]*schedd\.target/)
   await guest.run('apt purge schedd')
   assert.equal(await guest.run(listActive), '')

@@ -2,6 +2,7 @@
 // a second upgrade that is finalized.
 
 import assert from 'node:assert/strict'
+import { latestLevel } from '#base/feature-levels'
 import { version } from '#engine/kernel/version'
 import * as pages from '../pages.ts'
 import { Api } from '../rest.ts'
@@ -37,13 +38,19 @@ export const upgrade: Scene = {
       ...(await changeVersion(api, 'rollback', pages.upgrade.rollBack, releasedVersion)),
       ...(await changeVersion(api, 'again', pages.upgrade.upgrade, version)),
     ]
+    assert.ok((await readFeatureLevel(api)) < latestLevel)
     await follow(guest, pages.upgrade.finalize)
+    await guest.eventually(20, async () => assert.equal(await readFeatureLevel(api), latestLevel))
     await expectState(api, waiting, 'PENDING')
     await runNow(api, waiting)
     await expectRanOnce(api, waiting)
     await api.expectNoProblems(90)
     await stage.leaveSnapshot(guest)
   },
+}
+
+async function readFeatureLevel(api: Api): Promise<number> {
+  return (await api.get<{ featureLevel: number }>('/v1/cluster/shardMap')).featureLevel
 }
 
 /** Returns tasks that were created before the change, and still wait. */
