@@ -44,9 +44,10 @@ test("LIMIT-43: a backlog's slow token waits for the other shards, but only once
   assert.deepEqual(await rig.pass(50), [2])
   for (let id = 3; id < 8; id += 1) {
     assert.deepEqual(await rig.report(1, { lines: [lineOf(id, [`n/q/${id}`])] }), [id])
-    await rig.pass(500)
+    // The tasks of one ordering key ask this far apart if each runs for so long.
+    await rig.pass(5_000)
   }
-  await rig.pass(500)
+  await rig.pass(5_000)
   assert.deepEqual(await rig.report(1, { lines: [lineOf(8, ['n/q/8'])] }), [])
   assert.deepEqual(await rig.pass(300), [8])
 })

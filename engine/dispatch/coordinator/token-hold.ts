@@ -19,8 +19,12 @@ const holdMs = 300
  * many more, their permits would expire before the nodes could start them.
  */
 const linesMax = 1_000
-/** A backlog has ended once no overdue task has asked for a free token for this long. */
-const quietMs = 1_000
+/**
+ * A backlog has ended once no overdue task has asked for a free token for this long. The tasks of
+ * one ordering key ask one after another, and each is overdue by then. If they run for longer than
+ * this, each begins a new hold, so this time keeps the holds to 3 % of theirs.
+ */
+const quietMs = 10_000
 
 /** The times are monotonic. */
 interface Backlog {
