@@ -2,6 +2,9 @@
 // capacity from the others. An attempt needs room at its host, and in one circuit (circuit.ts):
 // that of its suspect route (suspect-routes.ts), or else the host's own. A healthy host has no
 // suspect routes, so nobody computes the routes of its tasks. The caller passes in the time.
+//
+// A node has a second instance, without limits, that slows down the concurrency keys which a
+// receiver throttles. To that instance, each key is a host (engine/node/replicas/node-limits.ts).
 //   LIMIT-6. A responsive host may have one attempt in flight per connection, plus extra attempts
 //       that wait for a connection. The extra attempts are limited both by its responses in the
 //       last second and by what its connections can complete in `aheadMs`. A fast host can
