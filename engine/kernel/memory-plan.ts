@@ -5,8 +5,8 @@
 // and everything else gets a share of the rest. The shares add up to more than the whole, because
 // no load fills them all at once. So the setting is a size to plan for, and nothing enforces it.
 
-import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
+import { readMachineBytes } from './machine-memory.ts'
 import { memoryBytesMin, parseMemory } from './memory-setting.ts'
 
 const mebibyte = 2 ** 20
@@ -95,11 +95,6 @@ export function computeMemoryPlan(settings: MemorySettings, machineBytes: number
     laggingLogBytesMax: share(8),
     catchUpLogBytesMax: share(12),
   }
-}
-
-/** Returns the memory of the machine, or its container's lower limit. */
-export function readMachineBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Infinity)
 }
 
 let settingsInForce: MemorySettings = {}

@@ -20,7 +20,8 @@ export { parseCertificates, readAuthority } from '#engine/cluster/tls/own-issuer
 export { newKey, toPem, signAuthority } from '#engine/cluster/tls/x509'
 export { hostAndPort } from '#engine/kernel/addresses'
 export { readConfigFile } from '#engine/kernel/config'
-export { type MemoryPlan, planMemory, readMachineBytes } from '#engine/kernel/memory-plan'
+export { readMachineBytes } from '#engine/kernel/machine-memory'
+export { type MemoryPlan, planMemory } from '#engine/kernel/memory-plan'
 export { findMemoryFault, parseMemory } from '#engine/kernel/memory-setting'
 export {
   buildRecoveryStamp,

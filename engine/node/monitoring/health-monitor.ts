@@ -9,7 +9,8 @@ import { metadataGroupId, getWantedMembers } from '#engine/cluster/metadata/topo
 import { retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { RaftGroupHandle } from '#raft/host'
 import { adviseOnReadAhead } from '../health/device-read-ahead.ts'
-import { readMachineBytes, readMemoryPlan } from '#engine/kernel/memory-plan'
+import { readMachineBytes } from '#engine/kernel/machine-memory'
+import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import { logEvent } from '../process/log.ts'
 import {
   listAddressDifferences,
