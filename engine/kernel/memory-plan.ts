@@ -6,6 +6,7 @@
 // no load fills them all at once. So the setting is a size to plan for, and nothing enforces it.
 
 import { getHeapStatistics } from 'node:v8'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { readMachineBytes } from './machine-memory.ts'
 import { memoryBytesMin, parseMemory } from './memory-setting.ts'
 
@@ -46,6 +47,10 @@ export interface MemoryPlan {
   readonly mappedTableBytesMax: number
   /** The decoded tasks that all replicas cache. */
   readonly cachedTaskBytesMax: number
+  /** Each cache whose misses take microseconds, such as that of parsed URLs. */
+  readonly cheapCacheBytesMax: number
+  /** Each cache whose misses cost more: a request, a signature check or a compilation. */
+  readonly costlyCacheBytesMax: number
   /** The rows that were read for calls. */
   readonly demandRowBytesMax: number
   /** Each tier of the activity history. */
@@ -89,6 +94,8 @@ export function computeMemoryPlan(settings: MemorySettings, machineBytes: number
     openTableBytesMax: share(8),
     mappedTableBytesMax: isFrugal ? share(6) : Infinity,
     cachedTaskBytesMax: share(32),
+    cheapCacheBytesMax: share(256),
+    costlyCacheBytesMax: share(48),
     demandRowBytesMax: share(64),
     historyTierBytesMax: share(64),
     unarchivedBytesMax: share(8),
@@ -97,12 +104,15 @@ export function computeMemoryPlan(settings: MemorySettings, machineBytes: number
   }
 }
 
-let settingsInForce: MemorySettings = {}
+/** A worker thread has its own copy of this module, and inherits the settings under this key. */
+const settingsKey = 'schedd memory settings'
+let settingsInForce = (getEnvironmentData(settingsKey) ?? {}) as MemorySettings
 let plan: MemoryPlan | undefined
 
 /** Makes the plan of this process. Call it before anything is sized. */
 export function planMemory(settings: MemorySettings): MemoryPlan {
-  settingsInForce = settings
+  settingsInForce = { memory: settings.memory, countOnMachine: settings.countOnMachine }
+  setEnvironmentData(settingsKey, settingsInForce)
   plan = undefined
   return readMemoryPlan()
 }
