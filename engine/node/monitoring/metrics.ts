@@ -261,12 +261,12 @@ function addBacklog(page: MetricsPage, { locals, backlog }: ShardSet): void {
   )
   page.gauge(
     'schedd_backlog_sorting_shards',
-    'Replicas on this node that are loading due tasks, or sorting many jobs into lines',
+    'Replicas on this node that are loading due tasks, or sorting a large backlog of jobs',
     replicas.filter(({ isSorting }) => isSorting).length,
   )
   page.gauge(
     'schedd_backlog_usage_ratio',
-    "Share in use of this node's memory for waiting tasks, and for their lines",
+    "Fraction in use of each limit on this node's memory for backlogs",
     Object.entries(backlog.usage).map(([kind, share]) => [{ kind }, share]),
   )
 }
