@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { setupTools } from '#engine'
 import { type Release, recordedVersions } from '../test-cluster/released/released-program.ts'
 import { scenes } from './everyday/scenes.ts'
 import { countHealthy, type Customers } from './realistic/customers.ts'
@@ -20,6 +21,8 @@ export interface Checkout {
 export interface BenchArguments extends Pick<ScenarioOptions, 'stored' | 'disk' | 'bulk'> {
   readonly names: readonly string[]
   readonly nodes: number
+  /** The setting `node.memory` of every node, in both versions of a comparison. */
+  readonly nodeMemory: string | undefined
   readonly tasks: number | undefined
   readonly rate: number | undefined
   readonly pending: number | undefined
@@ -94,6 +97,7 @@ npm run bench -- everyday [scene…] [options]
 is also a name: ${sceneNames.join(', ')}
 
   --nodes 3|1        nodes of the cluster (default 3)
+  --memory AMOUNT    node.memory of each node, such as 1GiB; with --against, in both versions
   --tasks N          instead of what the scenario says
   --realistic        midnight, steady, sustained, cold-hosts: a secured cluster calls HTTPS hosts
     --hosts N              their number (default 3,000), of which 2 % are slow, failing or dead
@@ -183,6 +187,8 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     const text = values[name]
     return text === undefined ? undefined : parsePositiveInteger(`--${name}`, text)
   }
+  const against = values.against === undefined ? undefined : findVersion(values.against, names)
+  if (values.memory !== undefined) checkMemory(values.memory, against, isAged)
   return {
     peers,
     customers: parseCustomers(values, names),
@@ -194,9 +200,10 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     bulk: values.bulk,
     disk,
     stored: parseCount('stored'),
-    against: values.against === undefined ? undefined : findVersion(values.against, names),
+    against,
     names,
     nodes,
+    nodeMemory: values.memory,
     tasks: parseCount('tasks'),
     rate: parseCount('rate'),
     pending: parseCount('pending'),
@@ -210,6 +217,16 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     profile: values.profile,
     directory: values.directory,
     nodeArguments: values['node-argument'],
+  }
+}
+
+function checkMemory(amount: string, against: BenchArguments['against'], isAged: boolean): void {
+  const fault = setupTools.findMemoryFault(amount)
+  if (fault !== undefined) throw new UsageError(`--memory: ${fault.cause}; ${fault.fix}`)
+  if (isAged) throw new UsageError('--memory: the nodes of an aged store have a fixed heap')
+  if (against === undefined || 'folder' in against) return
+  if (against.version.localeCompare('0.11.0', 'en', { numeric: true }) < 0) {
+    throw new UsageError(`--memory: version ${against.version} has no node.memory`)
   }
 }
 
@@ -263,6 +280,7 @@ function parseOptions(args: readonly string[]) {
       allowNegative: true,
       options: {
         nodes: { type: 'string', default: '3' },
+        memory: { type: 'string' },
         tasks: { type: 'string' },
         realistic: { type: 'boolean' },
         hosts: { type: 'string' },

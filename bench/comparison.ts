@@ -8,6 +8,7 @@ import { Barrier } from './barrier.ts'
 import { type CallBucket, printTimeline } from './call-timeline.ts'
 import { costFigures } from './cost-figures.ts'
 import { type Figure, type Spread, computeSpread } from './distribution.ts'
+import { buildMemoryFigures } from './memory-watch.ts'
 import { totalMs } from './process-usage.ts'
 import { printColumns, formatFigure, formatNumber } from './report.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from './scenario.ts'
@@ -93,14 +94,10 @@ async function runContestant(
 ): Promise<ComparedRun> {
   try {
     const result = await scenario.run(subject, options)
-    const memory = subject.pss().reduce((sum, bytes) => sum + bytes, 0)
+    const memory = result.memory ?? subject.memory.readLargest()
     return {
       contestant,
-      figures: [
-        ...result.figures,
-        ...buildCostColumns(result),
-        figure('memory', memory / 2 ** 20, 'MiB'),
-      ],
+      figures: [...result.figures, ...buildCostColumns(result), ...buildMemoryFigures(memory)],
       timeline: result.timeline,
       faults: result.faults,
     }

@@ -32,7 +32,7 @@ export async function findProgram(
 
 /** Describes a cluster of this version, or of an earlier one whose code is in `program`. */
 export function describeSchedd(
-  { nodes, directory, customers, smoke }: BenchArguments,
+  { nodes, nodeMemory, directory, customers, smoke }: BenchArguments,
   earlier?: { readonly version: string; readonly program: string },
 ): Contestant {
   const size = nodes === 1 ? '1 node' : `${nodes} nodes`
@@ -40,7 +40,7 @@ export function describeSchedd(
     id: earlier?.version ?? 'schedd',
     name: earlier ? `schedd ${earlier.version}, ${size}` : `schedd, ${size}`,
     durability: nodes === 1 ? 'D2' : 'D3',
-    open: () => Lab.open({ ...earlier, nodes, directory, customers, smoke }),
+    open: () => Lab.open({ ...earlier, nodes, nodeMemory, directory, customers, smoke }),
   }
 }
 

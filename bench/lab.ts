@@ -11,8 +11,9 @@ import { minioBucket, buildS3Config, startMinio } from '../test-cluster/servers/
 import type { ServerProcess } from '../test-cluster/servers/server-process.ts'
 import { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
+import { MemoryWatch } from './memory-watch.ts'
 import { hasAppliedCommits, type NodeMetrics, readMetrics, sumMetric } from './node-metrics.ts'
-import { ownBytes, peakBytes, pssBytes, totalMs, readUsage } from './process-usage.ts'
+import { ownBytes, peakBytes, totalMs, readUsage } from './process-usage.ts'
 import { type Customers, scatterId } from './realistic/customers.ts'
 import {
   buildTemplate,
@@ -27,6 +28,8 @@ import { dailyAt, type DueTask, type Refusal, type Subject } from './subject.ts'
 
 export interface LabOptions {
   readonly nodes: number
+  /** The setting `node.memory` of every node. */
+  readonly nodeMemory?: string | undefined
   /** The directory in which a new folder for the cluster's data is created. */
   readonly directory: string
   /** Nodes write CPU profiles into this folder when they end. */
@@ -56,6 +59,7 @@ export class Lab implements Subject {
   readonly cluster: ProcessCluster
   readonly sink: Sink
   readonly client: SchedulerClient
+  readonly memory: MemoryWatch = new MemoryWatch(() => this.pids)
   /** This is set if the cluster requires TLS and a key. */
   readonly login: Login | undefined
   /** How long the nodes took to become ready when they first started. */
@@ -93,7 +97,7 @@ export class Lab implements Subject {
 
   private static async openOnce(options: LabOptions): Promise<Lab> {
     const directory = mkdtempSync(join(options.directory, 'schedd-bench-'))
-    const { profileDirectory, nodeArguments = [], program, customers } = options
+    const { profileDirectory, nodeArguments = [], nodeMemory, program, customers } = options
     const profiling =
       profileDirectory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDirectory}`]
     const cluster = await ProcessCluster.create({
@@ -101,6 +105,7 @@ export class Lab implements Subject {
       directory,
       name: 'bench',
       webhook: { allowNetworks: ['127.0.0.1/32'] },
+      env: nodeMemory === undefined ? {} : { SCHEDD_MEMORY: nodeMemory },
       execArguments: [...nodeArguments, ...profiling],
       of: () => (program === undefined ? {} : { program: () => program }),
     })
@@ -262,10 +267,6 @@ export class Lab implements Subject {
     return this.pids.map((pid) => totalMs(readUsage(pid)))
   }
 
-  pss(): number[] {
-    return this.pids.map(pssBytes)
-  }
-
   /** Returns the highest current memory use among the nodes, excluding memory-mapped files. */
   ownMemoryBytes(): number {
     return Math.max(...this.pids.map(ownBytes))
@@ -287,6 +288,7 @@ export class Lab implements Subject {
   }
 
   async close(): Promise<void> {
+    this.memory.stop()
     for (const meter of this.meters) meter.stop()
     for (const client of this.clients) client.close()
     // The data is thrown away, so only nodes that may write a profile need an orderly end.

@@ -17,6 +17,7 @@ import type { Figure } from './distribution.ts'
 import { compareEveryday } from './everyday/table.ts'
 import { Lab, type LabOptions } from './lab.ts'
 import { machineFacts } from './machine-load.ts'
+import { buildMemoryFigures, type LargestMemory } from './memory-watch.ts'
 import { type ProfileSummary, summariseProfiles } from './profile.ts'
 import { enterNamespaces } from './realistic/namespaces.ts'
 import { type FigureRow, printMachine, printProfile, printRows, buildRows } from './report.ts'
@@ -58,6 +59,7 @@ async function main(): Promise<number> {
   console.log(`${startedAt}, commit ${commit}`)
   printMachine(machine)
   if (options.customers) console.log(`the realistic load: ${JSON.stringify(options.customers)}`)
+  if (options.nodeMemory) console.log(`every node has a node.memory of ${options.nodeMemory}`)
   if (options.slowFsync) {
     delaySyncs()
     console.log(`every sync of a server takes ${syncDelayMs} ms longer than that`)
@@ -193,16 +195,17 @@ async function runTogether(
 ): Promise<Outcome[]> {
   const opening = sides.map((side) => {
     const nodeArguments = [...(scenario.nodeArguments ?? []), ...(side.nodeArguments ?? [])]
-    return Lab.open({ ...side, nodeArguments, smoke: options.smoke, customers: options.customers })
+    const { nodeMemory, smoke, customers } = options
+    return Lab.open({ ...side, nodeArguments, nodeMemory, smoke, customers })
   })
   try {
     const labs = await Promise.all(opening)
     const barrier = new Barrier(labs.length)
     const given = { ...options, barrier, run: String(position) }
-    const runs = labs.map(async (lab) => ({
-      result: await scenario.run(lab, given),
-      pss: lab.pss(),
-    }))
+    const runs = labs.map(async (lab) => {
+      const result = await scenario.run(lab, given)
+      return { result, memory: result.memory ?? lab.memory.readLargest() }
+    })
     // If one run fails, the other must end too before its cluster is taken away.
     await Promise.all(runs.map((run) => run.catch((error: unknown) => barrier.abort(error))))
     return await Promise.all(runs)
@@ -214,18 +217,15 @@ async function runTogether(
 
 interface Outcome {
   readonly result: ScenarioResult
-  /** The memory of each node at the end of the run. */
-  readonly pss: readonly number[]
+  readonly memory: LargestMemory
 }
 
-function summarise({ result, pss }: Outcome, profileDirectory: string | undefined): Repetition {
+function summarise({ result, memory }: Outcome, profileDirectory: string | undefined): Repetition {
   const { costs, costsAtRest, exactness } = result
-  const totalBytes = pss.reduce((sum, bytes) => sum + bytes, 0)
   const figures = [
     ...result.figures,
     ...costFigures(costs, costsAtRest, result.tasks),
-    { name: 'memory of the largest node (PSS)', value: Math.max(...pss) / 2 ** 20, unit: 'MiB' },
-    { name: 'memory of all processes (PSS)', value: totalBytes / 2 ** 20, unit: 'MiB' },
+    ...buildMemoryFigures(memory),
     { name: 'lost', value: exactness.lost, unit: '' },
     { name: 'duplicates', value: exactness.duplicates, unit: '' },
   ]

@@ -6,6 +6,7 @@ import type { Costs } from './cost-meter.ts'
 import type { Figure } from './distribution.ts'
 import type { Exactness } from './id-bitmap.ts'
 import type { Lab } from './lab.ts'
+import type { LargestMemory } from './memory-watch.ts'
 import type { Subject } from './subject.ts'
 
 export interface ScenarioOptions {
@@ -53,6 +54,8 @@ export interface ScenarioResult {
    */
   readonly costs: Costs
   readonly costsAtRest: Costs
+  /** This is set if the result stands for only a part of the run, which had this memory. */
+  readonly memory?: LargestMemory
   readonly exactness: Exactness
   /** The reasons why the run is invalid. It is empty for a valid run. */
   readonly faults: readonly string[]

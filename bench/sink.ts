@@ -20,6 +20,8 @@ export class Sink {
   readonly pid: number
   /** This is set if the sink stands behind the hosts of the realistic load. */
   readonly customers: Customers | undefined
+  /** The number of ports that `slowHosts` has last opened. */
+  slowHostCount = 0
   private spreadCount = 0
   private readonly child: ChildProcess
 
@@ -118,6 +120,7 @@ export class Sink {
    */
   async slowHosts(hosts: number | readonly number[], answerMs: number): Promise<string[]> {
     const ports = typeof hosts === 'number' ? Array.from({ length: hosts }, () => 0) : hosts
+    this.slowHostCount = ports.length
     const asked = ports.map((port) => this.ask(`slow?ms=${answerMs}&port=${port}`))
     return (await Promise.all(asked)).map((host) => `${(host as { url: string }).url}hook`)
   }

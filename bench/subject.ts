@@ -3,6 +3,7 @@
 
 import type { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
+import type { MemoryWatch } from './memory-watch.ts'
 import type { Sink } from './sink.ts'
 
 /** A task that calls the webhook receiver when it is due. */
@@ -35,6 +36,8 @@ export interface Refusal {
 
 export interface Subject {
   readonly sink: Sink
+  /** Watches the system's servers, and a peer's workers, from their start. */
+  readonly memory: MemoryWatch
   /** Creates the tasks in one call, and resolves to those that were refused. Peers retain none. */
   addMany(
     tasks: readonly DueTask[],
@@ -54,7 +57,5 @@ export interface Subject {
   /** Waits until nothing runs any more. */
   quiet(timeoutMs?: number): Promise<void>
   startMeter(): Promise<CostMeter>
-  /** Returns the memory (proportional set size) of each of the system's processes, in bytes. */
-  pss(): number[]
   close(): Promise<void>
 }

@@ -1,6 +1,7 @@
 // What the everyday scenes need from a job queue, whichever system and language it belongs to.
 
 import type { CostMeter } from '../cost-meter.ts'
+import type { MemoryWatch } from '../memory-watch.ts'
 
 export type Language = 'Node' | 'Node in processes' | 'Python'
 
@@ -31,6 +32,8 @@ export interface JobQueue {
 
 /** A running cluster, or the running server of a peer. */
 export interface JobSystem {
+  /** Watches the servers, but not the workers. */
+  readonly memory: MemoryWatch
   openQueue(language: Language, name: string): Promise<JobQueue>
   startMeter(): Promise<CostMeter>
   /** Waits until the servers have done the work that an earlier load has left them. */

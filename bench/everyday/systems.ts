@@ -4,6 +4,7 @@ import { startRedis } from '../../test-cluster/servers/redis.ts'
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
 import { CostMeter } from '../cost-meter.ts'
 import { type Lab, pause } from '../lab.ts'
+import { MemoryWatch } from '../memory-watch.ts'
 import { readTreeUsage, totalMs } from '../process-usage.ts'
 import { startPrimary, startReplica } from '../peers/redis-replicas.ts'
 import { installPeerPackages, installPythonPackages } from '../peers/peer-packages.ts'
@@ -24,6 +25,7 @@ export function wrapLab(lab: Lab): JobSystem {
       if (language === 'Node') return openNodeQueue(connect)
       return openProcessQueue(connect, { library: 'schedd', address: endpoints.join(), name })
     },
+    memory: lab.memory,
     startMeter: () => lab.startMeter(),
     quiet: () => lab.quiet(),
     close: () => lab.close(),
@@ -67,11 +69,16 @@ function wrapServers(
 ): JobSystem {
   const nodes = servers.map(({ pid }) => pid ?? 0)
   const metered = { nodes, generator: process.pid, sink: 0, adminUrls: [] }
+  const memory = new MemoryWatch(() => nodes)
   return {
     openQueue,
+    memory,
     startMeter: () => CostMeter.start(metered),
     quiet: async () => void (await Promise.all(nodes.map(waitUntilIdle))),
-    close: async () => void (await Promise.all(servers.map((server) => server.stop()))),
+    async close() {
+      memory.stop()
+      await Promise.all(servers.map((server) => server.stop()))
+    },
   }
 }
 

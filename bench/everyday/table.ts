@@ -8,6 +8,7 @@ import { closeAfter, orderSides } from '../comparison.ts'
 import { findProgram } from '../contestants.ts'
 import { computeSpread, type Figure } from '../distribution.ts'
 import { Lab } from '../lab.ts'
+import { buildMemoryFigures } from '../memory-watch.ts'
 import { formatFigure, formatSpread, printColumns } from '../report.ts'
 import type { JobSystem } from './job-queue.ts'
 import { divideJobTime } from './job-time.ts'
@@ -36,8 +37,8 @@ const graphile: Side = {
 const clusters = [1, 3].map(
   (nodes): Side => ({
     name: nodes === 1 ? 'one node' : 'three nodes',
-    start: async ({ directory, nodeArguments, archive, smoke }) =>
-      wrapLab(await Lab.open({ nodes, directory, nodeArguments, archive, smoke })),
+    start: async ({ nodeMemory, directory, nodeArguments, archive, smoke }) =>
+      wrapLab(await Lab.open({ nodes, nodeMemory, directory, nodeArguments, archive, smoke })),
   }),
 )
 const replicated: Side = {
@@ -49,8 +50,10 @@ const replicated: Side = {
 function listSides({ against }: BenchArguments): Side[] {
   const sides = [graphile, replicated, reference, ...clusters]
   if (against === undefined) return sides
-  const start: Side['start'] = async ({ directory, smoke }) =>
-    wrapLab(await Lab.open({ nodes: 3, directory, smoke, program: await findProgram(against) }))
+  const start: Side['start'] = async ({ nodeMemory, directory, smoke }) => {
+    const program = await findProgram(against)
+    return wrapLab(await Lab.open({ nodes: 3, nodeMemory, directory, smoke, program }))
+  }
   return [...sides, { name: `three nodes of ${against.version}`, start }]
 }
 
@@ -89,7 +92,8 @@ async function runSide(side: Side, chosen: readonly Scene[], options: BenchArgum
     for (const scene of chosen) {
       try {
         const { figures, faults, costs, tasks } = await runScene(system, scene, options)
-        record(scene, [...figures, ...divideJobTime(costs, tasks)], faults)
+        const memory = buildMemoryFigures(system.memory.readLargest())
+        record(scene, [...figures, ...divideJobTime(costs, tasks), ...memory], faults)
       } catch (error) {
         if (error instanceof MissingTool) throw error
         record(scene, [], [`it did not finish: ${String(error)}`])

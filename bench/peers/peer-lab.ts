@@ -10,17 +10,15 @@ import type { ServerProcess } from '../../test-cluster/servers/server-process.ts
 import { CostMeter } from '../cost-meter.ts'
 import { type Exactness, IdBitmap } from '../id-bitmap.ts'
 import { pause } from '../lab.ts'
-import { listChildProcesses, pssBytes } from '../process-usage.ts'
+import { MemoryWatch } from '../memory-watch.ts'
 import type { Customers } from '../realistic/customers.ts'
 import { Sink } from '../sink.ts'
 import type { DueTask, Refusal, Subject } from '../subject.ts'
 import type { Peer, PeerClient } from './peer.ts'
 
 const pollMs = 50
-/**
- * The number of webhooks that a schedd node sends at once to eight hosts, with 64 connections each.
- */
-const nodeConcurrency = 512
+/** A schedd node sends this many webhooks at once to each receiver, and so may each worker. */
+const concurrencyPerHost = 64
 /** More slots would only open more connections to each host, and the handshakes fill the CPU. */
 const concurrencyForCustomers = 256
 
@@ -29,6 +27,7 @@ type Servers = [ServerProcess, ...ServerProcess[]]
 
 export class PeerLab implements Subject {
   readonly sink: Sink
+  readonly memory: MemoryWatch = new MemoryWatch(() => this.pids)
   private readonly peer: Peer
   private readonly servers: Servers
   private readonly client: PeerClient
@@ -85,7 +84,8 @@ export class PeerLab implements Subject {
 
   async restart(): Promise<void> {
     await this.stopWorkers()
-    const concurrency = this.sink.customers ? concurrencyForCustomers : nodeConcurrency
+    const { customers, slowHostCount } = this.sink
+    const concurrency = customers ? concurrencyForCustomers : concurrencyPerHost * slowHostCount
     for (let i = 0; i < this.peer.workers; i += 1) await this.startWorker(concurrency)
   }
 
@@ -114,12 +114,8 @@ export class PeerLab implements Subject {
     return meter
   }
 
-  pss(): number[] {
-    const server = this.servers[0].pid ?? 0
-    return [...this.pids, ...listChildProcesses(server)].map(pssBytes)
-  }
-
   async close(): Promise<void> {
+    this.memory.stop()
     for (const meter of this.meters) meter.stop()
     await this.stopWorkers()
     await this.client.close()

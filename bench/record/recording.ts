@@ -75,10 +75,9 @@ function listRuns(measured: Report['measured'][number]): Omit<SceneRun, 'scene'>
   }
   if ('side' in measured) return [{ ...measured, faults: [] }]
   if ('runs' in measured) return measured.runs.map((run) => ({ ...run, side: run.contestant.id }))
-  return measured.repetitions.map(({ figures, result }) => {
-    // A comparison with peers has a shorter name for the same figure.
-    const memory = figures.filter(({ name }) => name === 'memory of all processes (PSS)')
-    const renamed = figures.map((one) => (memory.includes(one) ? { ...one, name: 'memory' } : one))
-    return { side: 'schedd', figures: renamed, faults: result.faults }
-  })
+  return measured.repetitions.map(({ figures, result }) => ({
+    side: 'schedd',
+    figures,
+    faults: result.faults,
+  }))
 }

@@ -80,6 +80,7 @@ async function measureRate(
   await sink.waitForArrivals(count - refused.length, sink.allowDrainMs(count))
   const costs = await meter.lap()
   meter.stop()
+  const memory = subject.memory.readLargest()
   const arrived = await sink.fetchPeriod(fromMs, fromMs + halfMs)
   const { exactness, faults } = await checkDeliveries(sink, { prefix, count, refused })
   const [creationMs = NaN, cancelMs = NaN] = [probe.creations, probe.cancellations].map(
@@ -98,6 +99,6 @@ async function measureRate(
   const isPrompt = delayMs < delayMsMax && Math.max(creationMs, cancelMs) < callMsMax
   return {
     holds: isPrompt && deliveredShare >= deliveredShareMin && errorCount === 0,
-    result: { figures, tasks: count, costs, costsAtRest: costs, exactness, faults },
+    result: { figures, tasks: count, costs, costsAtRest: costs, memory, exactness, faults },
   }
 }

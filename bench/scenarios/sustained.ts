@@ -127,7 +127,7 @@ async function watchMinutes(
       buildP99('cancel', takeNew('cancellations')),
       buildP99('batch', batchMs.splice(0)),
       ...cpuGauges.map((read) => read()),
-      { name: 'memory', value: sum(lab.pss()) / 2 ** 20, unit: 'MiB' },
+      { name: 'memory', value: lab.memory.sample() / 2 ** 20, unit: 'MiB' },
       { name: 'stored', value: await lab.metric('tasks'), unit: 'tasks' },
     ]
     console.log(`  minute ${minute}: ${figures.map(formatFigure).join('; ')}`)
