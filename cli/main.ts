@@ -10,8 +10,12 @@ const userCache = findCacheFolder(process.env)
 if (userCache !== undefined) enableCompileCache(userCache)
 
 // A node replaces its process at the start. Doing that here saves loading the commands twice.
-if (process.argv[2] === 'serve')
-  (await import('./process/malloc-tuning.ts')).restartWithTunedMalloc()
+if (process.argv[2] === 'serve') {
+  const { restartWithTunedMalloc } = await import('./process/malloc-tuning.ts')
+  restartWithTunedMalloc()
+  const { handleSignalsDuringStart } = await import('./process/start-signals.ts')
+  handleSignalsDuringStart()
+}
 
 // A closed pipe (`schedctl task list | head`) is not an error.
 for (const stream of [process.stdout, process.stderr]) {

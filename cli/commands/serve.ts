@@ -8,6 +8,11 @@ import { exitWithoutWaiting } from '../process/exit-without-waiting.ts'
 import { errorMessage } from '../process/failure.ts'
 import { restartWithTunedMalloc } from '../process/malloc-tuning.ts'
 import { restartWithPlannedMemory } from '../process/memory-options.ts'
+import {
+  deliverPendingSignals,
+  handleSignalsDuringStart,
+  stopSignals,
+} from '../process/start-signals.ts'
 import { createStopListener } from '../process/stop-requests.ts'
 
 interface ServeOptions {
@@ -57,9 +62,7 @@ async function check(path: string): Promise<number> {
 
 async function serve(path: string): Promise<number> {
   restartWithTunedMalloc()
-  // Ignore SIGHUP while the engine loads, which takes a while. Node.js restores the default action
-  // even under nohup, so the signal would end the process.
-  process.on('SIGHUP', () => {})
+  handleSignalsDuringStart()
   const { exitCodeOf, loadConfig, restartExit, setupTools, startNode } = await import('#engine')
   // Node.js would save the compiled code only at exit. A killed node never gets there, and by then
   // the node has changed V8's flags, so that the next start would reject the code.
@@ -77,8 +80,20 @@ async function serve(path: string): Promise<number> {
     setupTools.isAnyDirectoryBusy() ? exitWithoutWaiting(code) : process.exit(code)
   try {
     let running: Awaited<ReturnType<typeof startNode>> | undefined
+    const read = () => loadConfig(path, process.env)
+    let isReloadDue = false
+    process.on('SIGHUP', () => {
+      isReloadDue = running === undefined
+      running?.reload(read)
+    })
+    let config = read()
+    const plan = setupTools.planMemory(config.node)
+    await deliverPendingSignals()
+    restartWithPlannedMemory(plan)
+    let isStopRequested = false
     const requestStop = createStopListener({
       first: () => {
+        isStopRequested = true
         const waitMs = running?.node.config.timing.stopTimeoutMs ?? 0
         setTimeout(() => exit(1), waitMs + stopMarginMs).unref()
         running?.stop()
@@ -90,19 +105,10 @@ async function serve(path: string): Promise<number> {
       if (running === undefined) exit(0)
       requestStop()
     }
-    process.on('SIGTERM', onSignal)
-    process.on('SIGINT', onSignal)
+    for (const signal of stopSignals) process.on(signal, onSignal)
     if (process.env['SCHEDD_STOP_ON_STDIN_END'] === '1') {
       process.stdin.on('end', onSignal).on('error', onSignal).resume()
     }
-    const read = () => loadConfig(path, process.env)
-    let isReloadDue = false
-    process.on('SIGHUP', () => {
-      isReloadDue = running === undefined
-      running?.reload(read)
-    })
-    let config = read()
-    restartWithPlannedMemory(setupTools.planMemory(config.node))
     let code = restartExit
     while (code === restartExit) {
       running = await startNode(config, {
@@ -112,6 +118,8 @@ async function serve(path: string): Promise<number> {
       if (isReloadDue) running.reload(read)
       isReloadDue = false
       code = await running.ended
+      // The request may have come while the node was already stopping in order to restart.
+      if (isStopRequested && code === restartExit) code = 0
       config = running.node.config
       running = undefined
     }
