@@ -4,6 +4,7 @@
 
 import { flushCompileCache } from 'node:module'
 import type { Command } from 'commander'
+import { correctDefaultHeap } from '../process/default-heap.ts'
 import { exitWithoutWaiting } from '../process/exit-without-waiting.ts'
 import { errorMessage } from '../process/failure.ts'
 import { restartWithTunedMalloc } from '../process/malloc-tuning.ts'
@@ -87,7 +88,10 @@ async function serve(path: string): Promise<number> {
       running?.reload(read)
     })
     let config = read()
-    const plan = setupTools.planMemory(config.node)
+    let plan = setupTools.planMemory(config.node)
+    if (config.node.memory === undefined) {
+      plan = correctDefaultHeap(plan, setupTools.readMachineBytes())
+    }
     await deliverPendingSignals()
     restartWithPlannedMemory(plan)
     let isStopRequested = false
