@@ -305,8 +305,9 @@ export class OperationRunner {
     if (waitsForRoom && hasWaited && page.cursor === cursor) return { record, waitsForRoom }
     const known = this.options.storesTransfers?.() ? page : { ...page, transfer: undefined }
     const nowMs = this.options.clock.wallMs()
-    const { details = request.details } = page
-    const next = { ...record, request: { ...request, details }, begun: undefined }
+    // An undo finds its work in progress by the request object, so that must stay the same.
+    const updated = page.details === undefined ? request : { ...request, details: page.details }
+    const next = { ...record, request: updated, begun: undefined }
     return { record: applyPageResult(next, known, nowMs), waitsForRoom }
   }
 
