@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
 import { z } from 'zod'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
-import { startKubernetes } from '../servers/kubernetes.ts'
+import { type Kubernetes, startKubernetes } from '../servers/kubernetes.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { withColdCache } from '../servers/tool-cache.ts'
 import { chart, podsFor, secure, toolFor } from './chart.ts'
@@ -18,6 +18,7 @@ const setStatus = z.object({
   metadata: z.object({ generation: z.int() }),
   status: z.object({
     observedGeneration: z.int().default(0),
+    replicas: z.int().default(0),
     readyReplicas: z.int().default(0),
     updatedReplicas: z.int().default(0),
   }),
@@ -39,12 +40,42 @@ async function makeBackup(t: TestContext): Promise<string> {
   return `restore.enabled=true,restore.location=${location}`
 }
 
+/** Uses a namespace of its own, where no kubelet runs the pods. */
+async function assertSmallPodAccepted(
+  kubernetes: Kubernetes,
+  helm: (verb: string, more: readonly string[]) => Promise<string>,
+): Promise<void> {
+  const small = ['--namespace=small', `--set=${secure},replicas=1,resources.limits.memory=1Gi`]
+  const path = setPath.replace('default', 'small')
+  const waitForPods = (count: number) =>
+    eventually(`${count} pods`, async () => {
+      const { metadata, status } = setStatus.parse(await kubernetes.call('GET', path))
+      const isUpdated = count === 0 || status.observedGeneration === metadata.generation
+      return (isUpdated && status.replicas === count) || JSON.stringify(status)
+    })
+  assert.match(await helm('install', [...small, '--create-namespace']), /request only 1Gi/)
+  await waitForPods(1)
+  await assert.rejects(helm('upgrade', small), /only 0 of 1 pods are ready/)
+  // The chart of 0.11.0 rendered this request.
+  const set = JSON.stringify(await kubernetes.call('GET', path))
+  const { spec } = JSON.parse(set.replace('"1","memory":"1Gi"', '"1","memory":"2Gi"'))
+  await kubernetes.call('PATCH', path, { spec })
+  await waitForPods(0)
+  await helm('upgrade', [...small, '--set=resources.limits.memory=2Gi'])
+  await waitForPods(1)
+}
+
 test('pods restore a backup, and are upgraded one at a time', withColdCache, async (t) => {
   const tool = await toolFor(t, 'helm')
   const kubernetes = tool && (await orSkip(t, startKubernetes(t)))
   if (tool === undefined || kubernetes === undefined) return
   const helm = (verb: string, more = '') =>
     tool(verb, 'prod', chart, '--kubeconfig', kubernetes.kubeconfig, '--set', `${values},${more}`)
+  await t.test('a small pod is accepted, and an upgrade corrects one that was refused', () =>
+    assertSmallPodAccepted(kubernetes, (verb, more) =>
+      tool(verb, 'prod', chart, '--kubeconfig', kubernetes.kubeconfig, ...more),
+    ),
+  )
   const restore = await makeBackup(t)
   await t.test('a dry run reports on the backup, and restores nothing', async (t) => {
     const [trial] = (await podsFor(t, await helm('template', `${restore},restore.dryRun=true`)))

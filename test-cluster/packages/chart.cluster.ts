@@ -68,6 +68,24 @@ test('the chart can be set up for one node, for OpenShift and for the Prometheus
   ])
 })
 
+test('a request above its limit is lowered to it, and any other is kept', async (t) => {
+  const helm = await toolFor(t, 'helm')
+  if (helm === undefined) return
+  for (const [cpu, memory, requests] of [
+    ['500m', '1Gi', { cpu: '500m', memory: '1Gi' }],
+    ['1500m', '2G', { cpu: '1', memory: '2G' }],
+    ['1000m', '2048Mi', { cpu: '1', memory: '2Gi' }],
+  ] as const) {
+    const limits = `resources.limits.cpu=${cpu},resources.limits.memory=${memory}`
+    const values = `${secure},restore.enabled=true,${limits}`
+    const rendered = await helm('template', 'prod', chart, '--set', values)
+    const containers = [{ resources: { requests, limits: { cpu, memory } } }]
+    assert.partialDeepStrictEqual(parseObjects(rendered, 'StatefulSet'), [
+      { spec: { template: { spec: { containers, initContainers: containers } } } },
+    ])
+  }
+})
+
 async function assertProbed(t: TestContext, security: string): Promise<void> {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return

@@ -34,7 +34,8 @@ storage:
   className: ""
 
 # If you set limits.memory, give at least 4Gi. The heap may take three quarters of it.
-# For a smaller pod, also set config.node.memory to the same amount.
+# For a smaller pod, also set config.node.memory to at most three quarters of the limit, such as
+# 768Mi for 1Gi. A request above its limit is lowered to that limit.
 resources:
   requests: { cpu: "1", memory: 2Gi }
 
@@ -103,4 +104,5 @@ tolerations: []
 priorityClassName: ""
 extraEnv: []
 extraVolumes: []
+# Mount certificates without subPath, or the pods never see a renewed one.
 extraVolumeMounts: []

@@ -18,22 +18,15 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $claim := (first .spec.volumeClaimTemplates).spec }}
 {{- $size := $claim.resources.requests.storage }}
-{{- if ne (include "schedd.bytes" $size) (include "schedd.bytes" $.Values.storage.size) }}
+{{- if ne (include "schedd.quantity" $size) (include "schedd.quantity" $.Values.storage.size) }}
 {{- fail (printf "storage.size: Kubernetes cannot change it in a StatefulSet; set storage.size=%s. To grow the volumes, raise the size of each claim data-%s-N, run \"kubectl delete statefulset %s --cascade=orphan\", and upgrade with the new size" $size $name $name) }}
 {{- end }}
 {{- if ne ($claim.storageClassName | default "") $.Values.storage.className }}
 {{- fail (printf "storage.className: the volumes keep their class; set storage.className=%s" ($claim.storageClassName | default "")) }}
 {{- end }}
 {{- $ready := int (dig "status" "readyReplicas" 0 .) }}
-{{- if and $.Values.upgradeCheck.enabled (lt $ready (int .spec.replicas)) }}
+{{- if and $.Values.upgradeCheck.enabled (lt $ready (int .spec.replicas)) (not (include "schedd.arePodsRefused" $)) }}
 {{- fail (printf "only %d of %d pods are ready, and the upgrade would stop another one. Repair them first, or roll back; upgradeCheck.enabled=false upgrades anyway" $ready (int .spec.replicas)) }}
 {{- end }}
 {{- end }}
-{{- end -}}
-
-{{/* Kubernetes stores 1.5Gi as 1536Mi, so sizes are compared as numbers. */}}
-{{- define "schedd.bytes" -}}
-{{- $units := dict "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "m" 0.001 -}}
-{{- $unit := regexFind "[A-Za-z]*$" (toString .) -}}
-{{- mulf (trimSuffix $unit (toString .)) (get $units $unit | default 1) -}}
 {{- end -}}

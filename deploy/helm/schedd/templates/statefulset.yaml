@@ -79,7 +79,7 @@ spec:
             - { name: SCHEDCTL_ENDPOINTS, value: {{ include "schedd.endpoints" . | quote }} }
             {{- include "schedd.schedctlEnv" . | nindent 12 }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
-          resources: {{- toYaml .Values.resources | nindent 12 }}
+          resources: {{- include "schedd.resources" . | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/schedd }
             - { name: config, mountPath: /etc/schedd/config, readOnly: true }
@@ -152,7 +152,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2
-          resources: {{- toYaml .Values.resources | nindent 12 }}
+          resources: {{- include "schedd.resources" . | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/schedd }
             - { name: config, mountPath: /etc/schedd/config, readOnly: true }

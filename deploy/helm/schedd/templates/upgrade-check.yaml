@@ -1,5 +1,5 @@
 {{- /* Not rendered for tools that only apply templates: they would run it before the first start. */}}
-{{- if and .Release.IsUpgrade .Values.upgradeCheck.enabled }}
+{{- if and .Release.IsUpgrade .Values.upgradeCheck.enabled (not (include "schedd.arePodsRefused" .)) }}
 {{- $name := include "schedd.name" . }}
 # The controller stops the last pod without looking at the others, or at the disruption budget.
 # This runs the new image, so one that cannot be pulled stops no node either.
