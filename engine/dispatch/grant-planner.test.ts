@@ -1,5 +1,5 @@
 // Tests what a single pass takes from the ready lanes. A failure means that a task which could
-// start waits for another pass, or that a pass does needless work.
+// start waits for another pass or loses its turn, or that a pass does needless work.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
@@ -102,6 +102,15 @@ test('LIMIT-10: a pass leaves most of a burst ready, since its host will soon ha
   assert.equal(countRunning('burst'), connectionCount)
   const parkedCount = replica.due.countDue() - replica.due.readyCount
   assert.ok(parkedCount <= 4, `${parkedCount} were parked`)
+})
+
+test('LIMIT-10: the tasks that a pass puts back behind a full host keep their order', async (t) => {
+  const { create, runPass, replica } = await startLeader(t)
+  await create('burst', 100)
+  await runPass()
+  const ready = replica.due.takeReady(Infinity).map(({ key }) => key)
+  const all = Array.from({ length: 100 }, (_, at) => `default/burst-${at}`)
+  assert.deepEqual(ready, all.slice(-ready.length))
 })
 
 test('LIMIT-10: tasks that have waited for their host start in a pass that a burst cuts short', async (t) => {

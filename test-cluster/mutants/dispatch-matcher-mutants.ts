@@ -227,4 +227,12 @@ export const dispatchMatcherMutants: readonly Mutant[] = [
     replace: 'false',
     effect: 'a poll leases more than its worker can read',
   },
+  {
+    id: 'failed-call-keeps-jobs',
+    rule: 'S-17',
+    file: matcher,
+    find: 'for (const { tasks } of filled) for (const task of tasks) this.putBack(task)',
+    replace: '',
+    effect: 'the jobs of a lease call that timed out stay reserved, and no worker gets them',
+  },
 ]

@@ -487,4 +487,12 @@ export const dispatchPassMutants: readonly Mutant[] = [
     replace: 'replica.due.readyCount',
     effect: 'a shard leaves free slots unused while another has urgent tasks',
   },
+  {
+    id: 'batch-put-back-in-reverse',
+    rule: 'LIMIT-10',
+    file: sorter,
+    find: 'behind.toReversed()',
+    replace: 'behind',
+    effect: 'the webhooks of a burst start out of order once their host is full',
+  },
 ]

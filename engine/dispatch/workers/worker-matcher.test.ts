@@ -56,6 +56,19 @@ async function leased(shard: SoloMatcher, taskId: string): Promise<TaskRecord> {
   return tasks[0]
 }
 
+test('the job of a lease call that runs out of time goes to the next call', async (t) => {
+  const shard = await startSoloMatcher(t)
+  const { matcher } = shard
+  await createWork(shard, 'a')
+  await matcher.await({ interests, leases: [], after: undefined, waitMs: 0 })
+  const picks = [{ interest: 0, priority: 0, key: '', bytesMax: undefined }]
+  // The call reserves the job, but has no time left to wait for a pass.
+  const late = matcher.lease({ orders: [{ ...order, picks, count: 1 }] }, -1)
+  assert.deepEqual(matcher.announcer.listOffers(interests[0] ?? assert.fail()), [])
+  await assert.rejects(late, /did not process the call in time/)
+  await leased(shard, 'a')
+})
+
 /** Sends a report and returns whether it was accepted. */
 async function sendReport(
   shard: SoloMatcher,
