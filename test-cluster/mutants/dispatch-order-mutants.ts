@@ -251,4 +251,12 @@ export const dispatchOrderMutants: readonly Mutant[] = [
     replace: 'false',
     effect: 'a limited queue gets no connection until an unlimited backlog has ended',
   },
+  {
+    id: 'running-scope-forgotten',
+    rule: 'LIMIT-2',
+    file: 'engine/dispatch/coordinator/ledger.ts',
+    find: 'if (used > 0 || wait !== undefined',
+    replace: 'if (this.countUnspent(scope) > 0 || wait !== undefined',
+    effect: 'beside a thousand other keys, a key runs more attempts than its limit allows',
+  },
 ]

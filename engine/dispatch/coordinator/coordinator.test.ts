@@ -79,3 +79,15 @@ test('a shard that cannot be reached loses its permit to the next', async () => 
   rig.unreachable.add(2)
   assert.deepEqual(await rig.report(1, freeing(queue)), [1])
 })
+
+test("LIMIT-2: a key's running attempt still counts after thousands of other keys have asked", async () => {
+  const rig = new CoordinatorRig({ 'n/q/': oneAtATime }, 1)
+  assert.deepEqual(await rig.report(1, { lines: [lineOf(1, [key])] }), [1])
+  await rig.report(1, { uses: [[key, { used: 1, unspent: 0 }]] })
+  // The ledger begins to forget idle scopes once it has a thousand.
+  const others = Array.from({ length: 2_000 }, (_, at) => lineOf(10 + at, [`n/q/${at}`]))
+  await rig.report(1, { lines: others })
+  const withdrawn = others.map((line) => ({ ...line, count: 0 }))
+  assert.deepEqual(await rig.report(1, { lines: [...withdrawn, lineOf(2, [key])] }), [])
+  assert.deepEqual(await rig.report(1, freeing(key)), [2])
+})
