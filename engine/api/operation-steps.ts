@@ -1,7 +1,6 @@
 // Maps each kind of long-running operation to its step function. The operation runner calls that
 // function repeatedly until the operation is done.
 
-import { createCalendarLookup } from '#engine/leader/schedules/schedule-times'
 import { createBackupStep, type BackupStepContext } from './backup/backup-steps.ts'
 import { type DrainContext, drainNodeStep } from './cluster/drain-step.ts'
 import { moveReplicasStep, removeNodeStep } from './cluster/move-steps.ts'
@@ -12,6 +11,7 @@ import { deleteQueueStep } from './queues/queue-steps.ts'
 import type { ServiceContext } from './request/context.ts'
 import { bulkScheduleSteps } from './schedules/bulk-schedules.ts'
 import { backfillStep } from './schedules/schedule-backfill.ts'
+import { scheduleCacheOf } from './schedules/schedule-cache.ts'
 import { rerunStep } from './tasks/bulk/rerun-step.ts'
 import { taskSteps } from './tasks/bulk/task-steps.ts'
 import { uncancelStep } from './tasks/bulk/uncancel-step.ts'
@@ -19,10 +19,10 @@ import { uncancelStep } from './tasks/bulk/uncancel-step.ts'
 export function operationSteps(
   context: ServiceContext & BackupStepContext & DrainContext,
 ): Required<OperationSteps> {
-  const calendars = createCalendarLookup(() => context.view)
+  const withTimes = { ...context, cache: scheduleCacheOf(context) }
   return {
     ...taskSteps(context),
-    ...bulkScheduleSteps({ ...context, calendars }),
+    ...bulkScheduleSteps(withTimes),
     OPERATION_KIND_DELETE_QUEUE: deleteQueueStep(context),
     OPERATION_KIND_UNCANCEL_TASKS: uncancelStep(context),
     OPERATION_KIND_RERUN_TASKS: rerunStep(context),
@@ -32,6 +32,6 @@ export function operationSteps(
     OPERATION_KIND_DRAIN_NODE: drainNodeStep(context),
     OPERATION_KIND_MOVE_REPLICAS: moveReplicasStep(context),
     OPERATION_KIND_REMOVE_NODE: removeNodeStep(context),
-    OPERATION_KIND_BACKFILL: backfillStep({ ...context, calendars }),
+    OPERATION_KIND_BACKFILL: backfillStep(withTimes),
   }
 }

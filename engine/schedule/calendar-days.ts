@@ -10,6 +10,7 @@ import type { Zone } from './zone.ts'
 
 export type CalendarMode = 'EXCLUDE' | 'ONLY' | 'NEXT_DAY' | 'PREVIOUS_DAY'
 
+/** A calendar that has changed must be a new object, since evaluators cache by identity. */
 export interface PlainCalendar {
   /** Single dates, such as `2027-12-25`. */
   readonly days: readonly string[]
@@ -38,7 +39,7 @@ export class DayRules {
 
   constructor(zone: Zone, uses: readonly CalendarUse[]) {
     const testsOf = (mode: CalendarMode): DayTest[] =>
-      uses.filter((use) => use.mode === mode).map(({ calendar }) => createDayTest(calendar))
+      uses.filter((use) => use.mode === mode).map(({ calendar }) => dayTestOf(calendar))
     this.zone = zone
     this.excluded = testsOf('EXCLUDE')
     this.required = testsOf('ONLY')
@@ -105,6 +106,15 @@ export function findInstantsOfWallTime(zone: Zone, wall: number): number[] {
   const shown = [...candidates].filter((time) => time + zone.at(time).offset === second)
   const times = shown.length === 0 ? [second - offsetBefore] : shown.sort((a, b) => a - b)
   return times.map((time) => Math.round((time + wall - second) * 1000))
+}
+
+/** Thousands of evaluators may use one calendar of thousands of days, so they share its test. */
+const dayTests = new WeakMap<PlainCalendar, DayTest>()
+
+function dayTestOf(calendar: PlainCalendar): DayTest {
+  const test = dayTests.get(calendar) ?? createDayTest(calendar)
+  dayTests.set(calendar, test)
+  return test
 }
 
 function createDayTest({ days, annualDays, weekdays }: PlainCalendar): DayTest {

@@ -63,6 +63,8 @@ interface SearchWindow {
 /** How many excluded times an interval that counts from the end of a run may step over. */
 const completionTriesMax = 1_000
 
+const noTimes: ReadonlySet<number> = new Set()
+
 export class Evaluator {
   /** True if the schedule's times depend on the spec's `anchorMs`. */
   readonly isAnchored: boolean
@@ -113,7 +115,7 @@ export class Evaluator {
     const endMs = spec.endMs ?? Infinity
     this.untilMs = Math.min(endMs + 1, timeMaxSeconds * 1000)
     this.completions = spec.intervals.filter(({ anchor }) => anchor === 'COMPLETION')
-    this.excludedMs = new Set(spec.excludeTimes)
+    this.excludedMs = spec.excludeTimes.length === 0 ? noTimes : new Set(spec.excludeTimes)
     this.exclusions = exclusions
     this.days = new DayRules(zone, spec.calendars ?? [])
     if (spec.calendars?.some(({ mode }) => mode === 'PREVIOUS_DAY')) {

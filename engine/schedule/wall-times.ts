@@ -108,9 +108,10 @@ export class Exclusions {
 export class WallTimes implements WallSource {
   private readonly pattern: WallPattern
   private readonly exclusions: Exclusions
+  /** These caches are created on first use, because most schedules have no exclusions. */
   private allTimes: SecondSet | undefined
-  private readonly sets = new Map<number, SecondSet>()
-  private readonly emptySets = new Set<number>()
+  private sets: Map<number, SecondSet> | undefined
+  private emptySets: Set<number> | undefined
 
   constructor(pattern: WallPattern, exclusions: Exclusions) {
     this.pattern = pattern
@@ -160,6 +161,8 @@ export class WallTimes implements WallSource {
     budget.left -= dayCost
     const active = this.exclusions.findActiveOnDay(monthIndex, dayBit)
     if (active === 0) return this.pattern.times
+    this.sets ??= new Map()
+    this.emptySets ??= new Set()
     if (this.emptySets.has(active)) return undefined
     const known = this.sets.get(active)
     if (known !== undefined) return known

@@ -61,3 +61,18 @@ export function computeBacklogBudget(
     removalsMax: objectBytes / 5 / Math.max(1, replicaCount) / bytesOf.removal,
   }
 }
+
+export type CacheBounds = Record<'cleanTasksMax' | 'cleanRecordsMax' | 'cleanBytesMax', number>
+
+/** A small schedule takes about this much once it is decoded, which is far more than on disk. */
+const cachedScheduleBytes = 4_096
+
+/** Returns the bounds of a replica's caches of decoded records. A listing fills them. */
+export function computeCacheBounds({ cachedTasksMax, cachedBytesMax }: BacklogBudget): CacheBounds {
+  const scheduleCount = Math.ceil(cachedBytesMax / cachedScheduleBytes)
+  return {
+    cleanTasksMax: cachedTasksMax,
+    cleanRecordsMax: Math.min(limits.cleanRecordsMax, scheduleCount),
+    cleanBytesMax: cachedBytesMax,
+  }
+}

@@ -27,7 +27,7 @@ import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { backlogRange, keys, stagedChunks, type StateStore, undoLargeWrite } from '#storage'
-import { type BacklogBudget, unlimitedBudget } from './backlog-budget.ts'
+import { type BacklogBudget, computeCacheBounds, unlimitedBudget } from './backlog-budget.ts'
 import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
 import { StateHashRing } from './state-hash-ring.ts'
 import { DueIndexLoader, isLoadingTimers } from './due-index-loader.ts'
@@ -189,8 +189,7 @@ export class ShardReplica implements StateMachine {
     await this.adoptReleasedIndex()
     const { store, group } = this
     const onArrival = (): void => this.onApplied()
-    const { cachedTasksMax, cachedBytesMax } = this.backlogBudget()
-    const bounds = { cleanTasksMax: cachedTasksMax, cleanBytesMax: cachedBytesMax }
+    const bounds = computeCacheBounds(this.backlogBudget())
     this.rowCache = new RowCache({ store, group, meta: this.durable.shard, onArrival, bounds })
     this.current = this.rowCache.machine
     this.due = new DueTasks(this.rowCache.machine)

@@ -24,6 +24,7 @@ import {
   type ShardMeta,
 } from '#machine'
 import { keys, type ReadPriority, readPriorities, splitIntoReads, type StateStore } from '#storage'
+import type { CacheBounds } from './backlog-budget.ts'
 import { decodeReservation, decodeSchedule, decodeTask } from './codec/record-codec.ts'
 import { type CachedRow, type RowBudget, rowBudgetOf } from './row-budget.ts'
 
@@ -52,7 +53,7 @@ export interface RowCacheOptions {
   /** Called when records have arrived that the leader's scheduler has asked for. */
   readonly onArrival: () => void
   readonly budget?: RowBudget
-  readonly bounds?: { readonly cleanTasksMax: number; readonly cleanBytesMax?: number }
+  readonly bounds?: Partial<CacheBounds>
 }
 
 export class RowCache implements RecordLoader {

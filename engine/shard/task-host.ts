@@ -2,6 +2,7 @@
 // keyed by this name. Each host's URL is decoded and parsed once. Later tasks are matched by the
 // bytes of their origin and get the same string object, which maps do not have to hash again.
 
+import { type CacheSize, computeCacheCapacity } from '#engine/kernel/caches'
 import { siblingKey } from '#machine'
 import { locateAddress } from './codec/spec-parts.ts'
 
@@ -19,7 +20,7 @@ interface KnownHost {
   readonly name: string
 }
 
-const knownHostsMax = 4_096
+const hostCacheSize: CacheSize = { usualCount: 4_096, entryBytes: 500, miss: 'cheap' }
 /** The key is a hash of the namespace and the address. Hosts that collide replace each other. */
 const knownHosts = new Map<number, KnownHost>()
 /** A pass asks for a task's host several times in a row, and so does the start of its attempt. */
@@ -56,7 +57,7 @@ function findHost(key: string, spec: Uint8Array): string {
   const text = Buffer.from(address).toString()
   const host = isBroker ? `connection ${text}` : URL.parse(text)?.origin
   const name = host === undefined ? '' : siblingKey(key, host)
-  if (knownHosts.size >= knownHostsMax) knownHosts.clear()
+  if (knownHosts.size >= computeCacheCapacity(hostCacheSize)) knownHosts.clear()
   knownHosts.set(hash, { prefix: siblingKey(key, ''), isBroker, address, name })
   return name
 }

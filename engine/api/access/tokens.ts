@@ -11,6 +11,7 @@ import {
   type JWTVerifyGetKey,
 } from 'jose'
 import type { Clock } from '#base/clock'
+import { type CacheSize, computeCacheCapacity, setBounded } from '#engine/kernel/caches'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { messageOf } from '../service/errors.ts'
@@ -24,8 +25,8 @@ export interface TokenSubject {
   readonly untilMs: number
 }
 
-/** The maximum number of verified tokens in the cache. The oldest is evicted first. */
-export const cachedTokensMax = 10_000
+/** The cache of verified tokens. The oldest is evicted first. */
+const tokenCacheSize: CacheSize = { usualCount: 10_000, entryBytes: 2_500, miss: 'costly' }
 /** Tolerated clock skew between the provider and this cluster. */
 const toleranceSeconds = 30
 /** The key file is read again at most this often. */
@@ -132,9 +133,7 @@ export class Tokens {
   }
 
   #remember(token: string, subject: CachedToken): TokenSubject {
-    this.#known.set(token, subject)
-    const [oldest] = this.#known.keys()
-    if (this.#known.size > cachedTokensMax && oldest !== undefined) this.#known.delete(oldest)
+    setBounded(this.#known, token, subject, computeCacheCapacity(tokenCacheSize))
     return subject
   }
 

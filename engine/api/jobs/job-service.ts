@@ -4,7 +4,6 @@ import type { JobMessage, StoredJob } from '#engine/catalog/job-record'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import { createTimeSources, ScheduleCache } from '#engine/leader/schedules/schedule-times'
 import { taskToWire } from '#engine/shard/task-output'
 import { joinKey, type ScheduleRecord } from '#machine'
 import type { ClusterContext } from '../cluster/api-node.ts'
@@ -15,6 +14,7 @@ import { checkPaging, messagesThatFit } from '../request/paging.ts'
 import { notFound, paginate, refresh } from '../request/resource-calls.ts'
 import { locate, onEveryShard, readShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
+import { scheduleCacheOf } from '../schedules/schedule-cache.ts'
 import { type TimesContext, tryCompileTimes } from '../schedules/schedule-calls.ts'
 import { nextRunMs } from '../schedules/schedule-output.ts'
 import { isServing } from '../workers/worker-versions.ts'
@@ -29,8 +29,7 @@ const recentFailuresMax = 10
 const failureScanMax = 1_000
 
 export function jobService(context: ClusterContext & QueueContext): Handlers {
-  const sources = createTimeSources(() => context.view, context.random)
-  return serve('JobService', { ...context, sources, cache: new ScheduleCache(sources) }, jobMethods)
+  return serve('JobService', { ...context, cache: scheduleCacheOf(context) }, jobMethods)
 }
 
 const jobMethods: Methods<'JobService', JobContext> = {

@@ -3,7 +3,6 @@
 
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
-import { ScheduleCache, type TimeSources } from '#engine/leader/schedules/schedule-times'
 import { idOf, keepsPause, lifeOf, type ScheduleRecord } from '#machine'
 import { apiCodec } from '#proto'
 import {
@@ -19,7 +18,7 @@ import {
 import type { OperationStep, OperationSteps } from '../operations/operation-runner.ts'
 import { checkBulk, type NewOperation, startOperation } from '../operations/operation-service.ts'
 import { describeSelection } from '../operations/selection.ts'
-import type { CallContext, ShardContext } from '../request/context.ts'
+import type { CallContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { assertFeatureEnabled } from '../request/shard-calls.ts'
 import { checkPauseEnd } from './schedule-actions.ts'
@@ -75,8 +74,7 @@ async function start(
   return await startOperation(context, { ...started, selection, namespace, details }, options, call)
 }
 
-export function bulkScheduleSteps(node: ShardContext & TimeSources) {
-  const context = { ...node, cache: new ScheduleCache(node) }
+export function bulkScheduleSteps(context: TimesContext) {
   return {
     OPERATION_KIND_PAUSE_SCHEDULES: createScheduleStep(context, pauseCommand),
     OPERATION_KIND_RESUME_SCHEDULES: createScheduleStep(context, resumeCommand),

@@ -10,7 +10,6 @@ import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
 import type { Evaluator } from '#engine/schedule/index'
 import { findNewestTimes } from '#engine/leader/schedules/newest-times'
-import { ScheduleCache, type TimeSources } from '#engine/leader/schedules/schedule-times'
 import {
   type Command,
   hasRoomForBackfill,
@@ -54,6 +53,7 @@ import {
   locateSchedule,
   readSchedule,
   type ScheduleMethods,
+  type TimesContext,
   tryReadSchedule,
   writeSchedule,
 } from './schedule-calls.ts'
@@ -138,8 +138,7 @@ function checkTimeRange(
 }
 
 /** Creates the operation's step function. Its cursor is the time of the last handled occurrence. */
-export function backfillStep(context: ShardContext & TimeSources): OperationStep {
-  const cache = new ScheduleCache(context)
+export function backfillStep(context: TimesContext): OperationStep {
   return async (request, cursor, options) => {
     const details = request.details as unknown as Details
     const name = locate(context, request.namespace, details.scheduleId)
@@ -157,7 +156,7 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     if (options.hasWaited === true && isBuffering && !hasRoom()) {
       return { succeeded: 0, unchanged: 0, failures: [], cursor, waitsForRoom: true }
     }
-    const { evaluator } = cache.timesOf(schedule)
+    const { evaluator } = context.cache.timesOf(schedule)
     const isMoved = hasMovedRuns(schedule, evaluator)
     const wanted = options.onlyCounts ? countedPerPage : options.limit
     const limit = isMoved ? Math.min(wanted, computeMovedPageMax(schedule)) : wanted

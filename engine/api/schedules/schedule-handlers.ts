@@ -1,7 +1,7 @@
-// Binds all methods on schedules to one context, so that they share the cache of compiled times.
+// Binds all methods on schedules to one context.
 
 import { LimitView } from '#engine/dispatch/scopes/limit-view'
-import { ScheduleCache, createTimeSources } from '#engine/leader/schedules/schedule-times'
+import { createTimeSources } from '#engine/leader/schedules/schedule-times'
 import { forecastMethods } from '../forecast/forecast-service.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { type Handlers, serve } from '../request/methods.ts'
@@ -11,13 +11,14 @@ import { occurrenceMethods } from './occurrences.ts'
 import { scheduleActionMethods } from './schedule-actions.ts'
 import { backfillMethods } from './schedule-backfill.ts'
 import { scheduleBatchMethods } from './schedule-batch.ts'
+import { scheduleCacheOf } from './schedule-cache.ts'
 import { explainMethods } from './schedule-explain.ts'
 import { scheduleReadMethods } from './schedule-reads.ts'
 import { scheduleWriteMethods } from './schedule-service.ts'
 
 export function scheduleService(node: ServiceContext, { keepsCompleted = false } = {}): Handlers {
   const sources = createTimeSources(() => node.view, node.random)
-  const context = { ...node, sources, cache: new ScheduleCache(sources), keepsCompleted }
+  const context = { ...node, sources, cache: scheduleCacheOf(node), keepsCompleted }
   const writes = [
     scheduleWriteMethods,
     scheduleBatchMethods,

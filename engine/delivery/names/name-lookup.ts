@@ -9,7 +9,7 @@ import type { LookupAddress } from 'node:dns'
 import { lookup } from 'node:dns/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { waitAtMost } from '#base/clock'
-import { setBounded } from '#engine/kernel/caches'
+import { computeCacheCapacity, setBounded } from '#engine/kernel/caches'
 import { countNetworkEvent } from '../network-counters.ts'
 import {
   type DnsOptions,
@@ -27,7 +27,7 @@ import {
   parseNameSettings,
   readNameSources,
 } from './name-settings.ts'
-import { type AskSystem, type Fallback, SystemFallback } from './system-fallback.ts'
+import { type AskSystem, type Fallback, rankCacheSize, SystemFallback } from './system-fallback.ts'
 
 export type Resolved = (
   error: NodeJS.ErrnoException | null,
@@ -78,7 +78,6 @@ export const lookupLimits = {
   fallbackAfterMs: 1_500,
   /** The IPv4 half of an answer is probably enough, so it waits only this long for the system. */
   secondOpinionMs: 500,
-  rankedNamesMax: 32_768,
 } as const
 
 export function createNoAnswerError(name: string): NodeJS.ErrnoException {
@@ -156,7 +155,7 @@ export class NameLookup {
     const result = await searchDns(name, settings, { ...this.#options, progress })
     const { found, miss } = result
     const rank = found !== undefined || miss === 'NONE' ? 'PROMISING' : 'FAILING'
-    setBounded(this.#ranks, name, rank, lookupLimits.rankedNamesMax)
+    setBounded(this.#ranks, name, rank, computeCacheCapacity(rankCacheSize))
     if (found === undefined) return result
     return { ...result, found: { ...found, addresses: sortAddresses(found.addresses, settings) } }
   }

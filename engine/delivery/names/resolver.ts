@@ -9,7 +9,7 @@
 import dns, { type LookupAddress } from 'node:dns'
 import { isIP, type LookupFunction } from 'node:net'
 import { type Clock, systemClock } from '#base/clock'
-import { setBounded } from '#engine/kernel/caches'
+import { type CacheSize, computeCacheCapacity, setBounded } from '#engine/kernel/caches'
 import { NameLookup, type Resolve, type Resolved } from './name-lookup.ts'
 
 export type { Resolve, Resolved }
@@ -26,8 +26,9 @@ export const resolverLimits = {
    */
   refreshWaitMs: 500,
   staleMsMax: 600_000,
-  answersMax: 32_768,
 } as const
+
+const answerCacheSize: CacheSize = { usualCount: 32_768, entryBytes: 600, miss: 'costly' }
 
 interface Answer {
   readonly foundAtMs: number
@@ -48,7 +49,7 @@ export function createResolver(options: {
   readonly resolve: Resolve
 }): Resolve {
   const { clock } = options
-  const { ttlMsMin, ttlMsMax, ttlMsDefault, refreshWaitMs, staleMsMax, answersMax } = resolverLimits
+  const { ttlMsMin, ttlMsMax, ttlMsDefault, refreshWaitMs, staleMsMax } = resolverLimits
   const lookups = new Map<string, PendingLookup>()
   const answers = new Map<string, Answer>()
 
@@ -56,7 +57,7 @@ export function createResolver(options: {
     const foundAtMs = clock.monotonicMs()
     const untilMs = foundAtMs + Math.min(Math.max(ttlMs, ttlMsMin), ttlMsMax)
     const answer = { foundAtMs, untilMs, addresses, mayBeStale: ttlMs > 0 }
-    setBounded(answers, hostname, answer, answersMax)
+    setBounded(answers, hostname, answer, computeCacheCapacity(answerCacheSize))
   }
 
   /** The shortest lifetime still applies, or each attempt at a dead host would cost a query. */

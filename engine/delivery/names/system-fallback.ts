@@ -5,7 +5,7 @@
 //       and a name that the system has failed to resolve starts only if no other is running.
 
 import type { LookupAddress } from 'node:dns'
-import { setBounded } from '#engine/kernel/caches'
+import { type CacheSize, computeCacheCapacity, setBounded } from '#engine/kernel/caches'
 import { LookupQueue, type Rank } from './lookup-queue.ts'
 
 export type AskSystem = (name: string) => Promise<LookupAddress[]>
@@ -19,7 +19,8 @@ export interface Fallback {
   readonly abandon: () => void
 }
 
-const rankedNamesMax = 32_768
+/** The ranks of the names that were looked up last. */
+export const rankCacheSize: CacheSize = { usualCount: 32_768, entryBytes: 150, miss: 'costly' }
 
 export class SystemFallback {
   readonly #askSystem: AskSystem
@@ -46,7 +47,8 @@ export class SystemFallback {
     const result = place.started.then(async () => {
       const answer = await this.#askSystem(name).catch((error: NodeJS.ErrnoException) => error)
       const hasHelped = Array.isArray(answer) && !isAbandoned
-      setBounded(this.#ranks, name, hasHelped ? 'PROMISING' : 'FAILING', rankedNamesMax)
+      const rank = hasHelped ? 'PROMISING' : 'FAILING'
+      setBounded(this.#ranks, name, rank, computeCacheCapacity(rankCacheSize))
       end()
       return answer
     })

@@ -1,5 +1,7 @@
 // Parses, validates and caches webhook URLs. connector.ts checks their addresses.
 
+import { type CacheSize, computeCacheCapacity } from '#engine/kernel/caches'
+
 export interface ClientCertificate {
   /** An id that is unique within the executor. */
   readonly id: number
@@ -23,7 +25,7 @@ export interface Destination {
   readonly refusal: string
 }
 
-const knownMax = 4_096
+const cacheSize: CacheSize = { usualCount: 4_096, entryBytes: 1_000, miss: 'cheap' }
 
 /**
  * Returns a URL parser with a cache. Most webhooks share a few URLs, so caching is cheaper than
@@ -34,7 +36,7 @@ export function createDestinationParser(): (url: string) => Destination {
   return (url) => {
     const seen = known.get(url)
     if (seen !== undefined) return seen
-    if (known.size >= knownMax) known.clear()
+    if (known.size >= computeCacheCapacity(cacheSize)) known.clear()
     const destination = parseDestination(url)
     known.set(url, destination)
     return destination

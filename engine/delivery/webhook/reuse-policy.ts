@@ -9,7 +9,7 @@
 //   REUSE-2. If an aged connection loses a request, its origin's aged connections are not used for
 //       a day. Other origins are not affected.
 
-import { setBounded } from '#engine/kernel/caches'
+import { type CacheSize, computeCacheCapacity, setBounded } from '#engine/kernel/caches'
 import type { ExpectedWebhook } from '../attempt.ts'
 import { safeIdleMs } from '../handshake-backlog.ts'
 
@@ -26,8 +26,9 @@ export const reuseLimits = {
   /** A host also gets one more connection for every so many attempts that have had to wait. */
   waitsMax: 16,
   distrustMs: 86_400_000,
-  distrustedMax: 32_768,
 } as const
+
+const distrustCacheSize: CacheSize = { usualCount: 32_768, entryBytes: 150, miss: 'costly' }
 
 export class ReusePolicy {
   readonly #crowdHostsMin: number
@@ -71,7 +72,7 @@ export class ReusePolicy {
   }
 
   recordAgedLoss(origin: string, nowMs: number): void {
-    const { distrustMs, distrustedMax } = reuseLimits
-    setBounded(this.#distrustedUntilMs, origin, nowMs + distrustMs, distrustedMax)
+    const untilMs = nowMs + reuseLimits.distrustMs
+    setBounded(this.#distrustedUntilMs, origin, untilMs, computeCacheCapacity(distrustCacheSize))
   }
 }

@@ -5,6 +5,8 @@
 //   REUSE-12. No session is offered once a certificate that its full handshake verified has
 //       expired, nor an hour after that handshake.
 
+import { readMemoryPlan } from '#engine/kernel/memory-plan'
+
 export const sessionLimits = {
   /** A session contains its server's certificate, so this is enough for about 16,000. */
   bytesMax: 32 * 2 ** 20,
@@ -38,6 +40,7 @@ export function computeSessionLifetimeMs(leaf: ChainLink, wallMs: number): numbe
 export class TlsSessions {
   /** The oldest session comes first. */
   readonly #sessions = new Map<string, Session>()
+  readonly #bytesMax = Math.min(sessionLimits.bytesMax, readMemoryPlan().costlyCacheBytesMax)
   #bytes = 0
 
   find(key: string, nowMs: number): Session | undefined {
@@ -50,7 +53,7 @@ export class TlsSessions {
     this.#sessions.set(key, session)
     this.#bytes += session.bytes.length
     for (const oldest of this.#sessions.keys()) {
-      if (this.#bytes <= sessionLimits.bytesMax) return
+      if (this.#bytes <= this.#bytesMax) return
       this.delete(oldest)
     }
   }

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { planMemory } from '#engine/kernel/memory-plan'
 import { decodeSchedule, encodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { catchupModes, freshLife, type ScheduleRecord } from '#machine'
@@ -50,15 +51,32 @@ test('times are those of the definition that is given, whatever was asked before
 })
 
 test('a calendar that changed counts from then on', () => {
-  const calendar = { days: [] as string[], annualDays: [], weekdays: [] }
+  let calendar = { days: [] as string[], annualDays: [], weekdays: [] }
   const changing = { generation: 1, calendar: () => calendar }
   const cache = new ScheduleCache({ ...plainSources, calendars: changing })
   const spec = { ...atHour(3), calendars: [{ calendarId: 'off', mode: 1 }] }
   const next = (): number | undefined => cache.timesOf(scheduleOf(spec)).evaluator.next(midnightMs)
   assert.equal(next(), midnightMs + 3 * hourMs)
-  calendar.days = ['2026-01-01']
+  calendar = { ...calendar, days: ['2026-01-01'] }
   changing.generation += 1
   assert.equal(next(), midnightMs + dayMs + 3 * hourMs)
+})
+
+test('a small node keeps fewer evaluators, and far fewer of those with exclusions', (t) => {
+  t.after(() => planMemory({}))
+  const isKeptAfter = (count: number, more: object): boolean => {
+    const cache = new ScheduleCache(plainSources)
+    const compile = (second: number) =>
+      cache.timesOf(scheduleOf({ ...atHour(3), endTime: { seconds: String(second) }, ...more }))
+    const { evaluator } = compile(1)
+    for (let at = 0; at < count; at += 1) compile(2 + at)
+    return compile(1).evaluator === evaluator
+  }
+  assert.equal(isKeptAfter(5_000, {}), true)
+  planMemory({ memory: '512MiB' })
+  assert.equal(isKeptAfter(5_000, {}), false)
+  assert.equal(isKeptAfter(1_000, {}), true)
+  assert.equal(isKeptAfter(1_000, { excludeCron: ['* * * * SUN'] }), false)
 })
 
 const every = (seconds: number, anchor = 'EPOCH'): object => ({
@@ -130,12 +148,12 @@ test('EVALUATOR-2: a search that gave up goes on, whatever other schedules searc
 })
 
 test('AHEAD-2: a prepared step is the one that would be planned when it is taken', () => {
-  const calendar = { days: [] as string[], annualDays: [], weekdays: [] }
+  let calendar = { days: [] as string[], annualDays: [], weekdays: [] }
   const calendars = { generation: 1, calendar: () => calendar }
   const cache = new ScheduleCache({ ...plainSources, calendars })
   const steps = new PreparedSteps(cache)
   const close = (days: string[]): void => {
-    calendar.days = days
+    calendar = { ...calendar, days }
     calendars.generation += 1
   }
   for (const spec of specs) {

@@ -4,8 +4,9 @@
 // machine must never call this code.
 
 import type { RandomInt } from '#base/prng'
-import type { ResourceView } from '#engine/catalog/resource-view'
-import { setBounded } from '#engine/kernel/caches'
+import type { CalendarMessage, ResourceView } from '#engine/catalog/resource-view'
+import { memoized } from '#engine/kernel/caches'
+import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import {
   compileSpec,
   type Evaluator,
@@ -20,7 +21,10 @@ import {
 } from '#engine/shard/codec/schedule-spec'
 import { namespaceOf, type ScheduleRecord } from '#machine'
 
-/** The maximum number of cached evaluators. The oldest is evicted first. */
+/**
+ * The maximum number of cached evaluators. With `node.memory`, their size is limited too. The
+ * oldest is evicted first.
+ */
 const compiledMax = 10_000
 
 export interface Calendars {
@@ -28,6 +32,12 @@ export interface Calendars {
   readonly generation: number
   calendar(namespace: string, id: string): PlainCalendar | undefined
 }
+
+const toPlainCalendar = memoized(
+  ({ days, annualDays, weekdays }: CalendarMessage): PlainCalendar => {
+    return { days: days.map(({ date }) => date), annualDays, weekdays }
+  },
+)
 
 /** Returns a live view of the calendars in this node's replica of the metadata. */
 export function createCalendarLookup(view: () => ResourceView): Calendars {
@@ -37,9 +47,7 @@ export function createCalendarLookup(view: () => ResourceView): Calendars {
     },
     calendar: (namespace, id) => {
       const message = view().calendar(namespace, id)?.message
-      if (message === undefined) return undefined
-      const { days, annualDays, weekdays } = message
-      return { days: days.map(({ date }) => date), annualDays, weekdays }
+      return message && toPlainCalendar(message)
     },
   }
 }
@@ -73,6 +81,7 @@ export interface ScheduleTimes {
 interface Compiled extends Pick<ScheduleTimes, 'evaluator' | 'generation'> {
   readonly key: string
   readonly anchorMs: number
+  readonly bytes: number
 }
 
 export class ScheduleCache {
@@ -82,6 +91,8 @@ export class ScheduleCache {
    * has its own, keyed by schedule key and times.
    */
   private readonly compiled = new Map<string, Compiled>()
+  private readonly bytesMax = readMemoryPlan().costlyCacheBytesMax
+  private bytes = 0
 
   constructor(sources: TimeSources) {
     this.sources = sources
@@ -97,13 +108,10 @@ export class ScheduleCache {
     let known = this.compiled.get(name)
     if (known !== undefined && !fits(known)) known = this.compiled.get((name = `${key}\n${times}`))
     if (known === undefined || !fits(known) || !this.isCurrent(known)) {
-      const { evaluator, generation } = compileScheduleTimes(
-        key,
-        decodeSchedule(spec),
-        this.sources,
-      )
-      known = { evaluator, generation, key, anchorMs }
-      setBounded(this.compiled, name, known, compiledMax)
+      const stored = decodeSchedule(spec)
+      const { evaluator, generation } = compileScheduleTimes(key, stored, this.sources)
+      known = { evaluator, generation, key, anchorMs, bytes: name.length + estimateBytes(stored) }
+      this.store(name, known)
     }
     if (life?.pinnedDays) known = { ...known, evaluator: known.evaluator.withPins(life.pinnedDays) }
     return new LazyTimes(spec, known, createJitter(key, jitter, this.sources))
@@ -112,6 +120,33 @@ export class ScheduleCache {
   isCurrent({ generation }: Pick<ScheduleTimes, 'generation'>): boolean {
     return generation === undefined || generation === this.sources.calendars.generation
   }
+
+  private store(name: string, compiled: Compiled): void {
+    this.evict(name)
+    this.compiled.set(name, compiled)
+    this.bytes += compiled.bytes
+    for (const oldest of this.compiled.keys()) {
+      if (this.compiled.size <= compiledMax && this.bytes <= this.bytesMax) return
+      this.evict(oldest)
+    }
+  }
+
+  private evict(name: string): void {
+    this.bytes -= this.compiled.get(name)?.bytes ?? 0
+    this.compiled.delete(name)
+  }
+}
+
+/**
+ * Estimates an evaluator's memory. Exclusions matter most: each takes a bit for every second of the
+ * day, and each rule takes at least two more such sets.
+ */
+function estimateBytes({ message: { spec } }: StoredSchedule): number {
+  if (spec === null) return 0
+  const { cron, rrules, intervals, times, excludeCron, excludeTimes } = spec
+  const ruleCount = cron.length + rrules.length + intervals.length
+  const setCount = excludeCron.length === 0 ? 0 : excludeCron.length + 2 * ruleCount
+  return 1_000 + 2_000 * ruleCount + 11_000 * setCount + 40 * (times.length + excludeTimes.length)
 }
 
 /** Decodes the full definition only on demand, since planning the next run needs just the times. */

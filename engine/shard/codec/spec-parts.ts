@@ -5,6 +5,7 @@
 
 import protobuf from 'protobufjs/minimal.js'
 import { cacheByBytes } from '#base/bytes-cache'
+import { type CacheSize, computeCacheCapacity } from '#engine/kernel/caches'
 
 export const httpMethods = ['', 'POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD'] as const
 
@@ -188,7 +189,7 @@ function readTargetUrl(target: Uint8Array | undefined): string {
   return decodeUtf8(findProtoField(findProtoField(target, tags.webhook), tags.url))
 }
 
-const hostsMax = 10_000
+const hostCacheSize: CacheSize = { usualCount: 10_000, entryBytes: 400, miss: 'cheap' }
 /** The part of a URL before its path: a cache key with few distinct values. */
 const originPattern = /^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i
 const hosts = new Map<string, string>()
@@ -202,7 +203,7 @@ function parseHost(url: string): string {
   if (origin === undefined) return ''
   const found = hosts.get(origin)
   if (found !== undefined) return found
-  if (hosts.size >= hostsMax) hosts.clear()
+  if (hosts.size >= computeCacheCapacity(hostCacheSize)) hosts.clear()
   const host = URL.canParse(origin) ? new URL(origin).host : ''
   hosts.set(origin, host)
   return host

@@ -3,6 +3,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import { isReservedHeader, isReservedInWebhook } from '#engine/delivery/webhook/request-headers'
+import { type CacheSize, computeCacheCapacity } from '#engine/kernel/caches'
 import type { Violations } from '#engine/kernel/violations'
 import type { WireTask, WireWebhook } from '#engine/kernel/wire-types'
 import { httpMethods, type SpecWebhook } from '#engine/shard/codec/task-spec'
@@ -63,7 +64,7 @@ function parseHttpMethod(method: string | number | undefined): number {
 // Caches valid URLs. Most tasks go to only a few URLs, and parsing each just once halves the cost
 // of validation.
 const knownUrls = new Set<string>()
-const knownUrlsMax = 10_000
+const urlCacheSize: CacheSize = { usualCount: 10_000, entryBytes: 1_000, miss: 'cheap' }
 
 function findUrlError(url: string): string | undefined {
   if (knownUrls.has(url)) return undefined
@@ -79,7 +80,7 @@ function findUrlError(url: string): string | undefined {
   if (parsed.username !== '' || parsed.password !== '') {
     return 'must not contain a user name or password; send an Authorization header'
   }
-  if (knownUrls.size >= knownUrlsMax) knownUrls.clear()
+  if (knownUrls.size >= computeCacheCapacity(urlCacheSize)) knownUrls.clear()
   knownUrls.add(url)
   return undefined
 }
