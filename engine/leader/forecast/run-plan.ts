@@ -32,8 +32,8 @@ export interface RunSource {
   firstMs: number
 }
 
-interface TimedGroup {
-  readonly group: ScheduleGroup
+interface GroupTimes {
+  readonly runsMax: number
   /** The nominal times that were computed, in ascending order. */
   readonly timesMs: readonly number[]
   /**
@@ -43,18 +43,32 @@ interface TimedGroup {
   readonly periodMs: number
 }
 
+/** What a plan keeps of a group. Plans are cached, so this leaves out the decoded definition. */
+interface TimedGroup
+  extends GroupTimes,
+    Pick<RunSource, 'queue' | 'times' | 'timeZone' | 'jitterMs'> {
+  /** The group's schedules, by their jitter offset. */
+  readonly members: readonly { offsetMs: number; scheduleCount: number; scheduleIds: string[] }[]
+}
+
+/** The approximate memory of a group, of each of its offsets, and of each computed time. */
+const bytesOf = { group: 300, offset: 200, time: 8 } as const
+
 export class RunPlan {
   readonly counts: SlotCounts = new SlotCounts()
-  readonly schedules: GroupedSchedules
+  readonly changedIds: readonly string[]
+  readonly changedCount: number
   /** The number of schedules that were extrapolated, or that this node could not evaluate. */
   approximateCount = 0
   /** The cost of building this plan, in the unit of `workCosts`. */
   workCount: number
   readonly #groups: TimedGroup[] = []
+  #groupBytes = 0
   readonly #pacer: Pacer
 
   private constructor(schedules: GroupedSchedules, pacer: Pacer) {
-    this.schedules = schedules
+    this.changedIds = schedules.changedIds
+    this.changedCount = schedules.changedCount
     this.workCount = schedules.scheduleCount * workCosts.schedule
     this.#pacer = pacer
   }
@@ -73,22 +87,26 @@ export class RunPlan {
       const evaluator = pacer.runTimed(workCosts.compilation, () => tryCompile(group, sources))
       const timed = evaluator && (await plan.#computeTimes(group, evaluator, bounds))
       if (timed?.periodMs !== Infinity) plan.approximateCount += memberCount(group)
-      if (timed !== undefined) await plan.#add(timed, untilMs)
+      if (timed !== undefined) await plan.#add(group, timed, untilMs)
     }
     return plan
+  }
+
+  /** The approximate memory that this plan takes. */
+  get bytes(): number {
+    return this.#groupBytes + this.counts.bytes
   }
 
   /** Returns the sources of the runs that fall due in the span, in no particular order. */
   async findSources(span: Span, isWanted: (queue: string) => boolean): Promise<RunSource[]> {
     const sources: RunSource[] = []
     for (const timed of this.#groups) {
-      const { queue, times, stored, byOffset } = timed.group
+      const { queue, times, timeZone, jitterMs, members } = timed
       if (!isWanted(queue)) continue
-      if (this.#pacer.spend(byOffset.size * workCosts.addition * 4))
+      if (this.#pacer.spend(members.length * workCosts.addition * 4))
         await this.#pacer.waitForNextSlice()
-      const timeZone = stored.message.spec?.timeZone || 'UTC'
-      const named = { queue, times, timeZone, jitterMs: stored.jitter.maxMs }
-      for (const [offsetMs, { count: scheduleCount, ids: scheduleIds }] of byOffset) {
+      const named = { queue, times, timeZone, jitterMs }
+      for (const { offsetMs, scheduleCount, scheduleIds } of members) {
         const first = countBefore(timed, span.fromMs - offsetMs)
         const count = (countBefore(timed, span.untilMs - offsetMs) - first) * scheduleCount
         const firstMs = timeAt(timed, first) + offsetMs
@@ -102,29 +120,46 @@ export class RunPlan {
     group: ScheduleGroup,
     evaluator: Evaluator,
     { untilMs, timesMax }: { readonly untilMs: number; readonly timesMax: number },
-  ): Promise<TimedGroup> {
+  ): Promise<GroupTimes> {
+    const { runsMax } = group
     const timesMs: number[] = []
     const next = (afterMs: number): number =>
       this.#pacer.runTimed(workCosts.nextTime, () => computeNextTime(evaluator, afterMs))
     let atMs = group.nextMs > group.afterMs ? group.nextMs : next(group.afterMs)
-    while (atMs < untilMs && timesMs.length < group.runsMax) {
-      if (timesMs.length === timesMax) return { group, timesMs, periodMs: atMs - (timesMs[0] ?? 0) }
+    while (atMs < untilMs && timesMs.length < runsMax) {
+      if (timesMs.length === timesMax) {
+        return { runsMax, timesMs, periodMs: atMs - (timesMs[0] ?? 0) }
+      }
       if (this.#spend(workCosts.nextTime)) await this.#pacer.waitForNextSlice()
       timesMs.push(atMs)
       atMs = next(atMs)
     }
-    return { group, timesMs, periodMs: Infinity }
+    return { runsMax, timesMs, periodMs: Infinity }
   }
 
-  async #add(timed: TimedGroup, untilMs: number): Promise<void> {
-    const { queue, byOffset } = timed.group
+  async #add(group: ScheduleGroup, timed: GroupTimes, untilMs: number): Promise<void> {
+    const { queue, byOffset } = group
     const runCount = countBefore(timed, untilMs)
-    if (runCount > 0) this.#groups.push(timed)
+    if (runCount > 0) this.#keep(group, timed)
     for (let run = 0; run < runCount; run += 1) {
       if (this.#spend(byOffset.size * workCosts.addition)) await this.#pacer.waitForNextSlice()
       const atMs = timeAt(timed, run)
       for (const [offsetMs, { count }] of byOffset) this.counts.add(queue, atMs + offsetMs, count)
     }
+  }
+
+  #keep({ queue, times, stored, byOffset }: ScheduleGroup, timed: GroupTimes): void {
+    // An array that has grown has spare room for sixteen more elements, and its copy has none.
+    const members = [...byOffset].map(([offsetMs, { count, ids }]) => {
+      return { offsetMs, scheduleCount: count, scheduleIds: ids.slice() }
+    })
+    const timesMs = timed.timesMs.slice()
+    const { runsMax, periodMs } = timed
+    const timeZone = stored.message.spec?.timeZone || 'UTC'
+    const jitterMs = stored.jitter.maxMs
+    this.#groups.push({ queue, times, timeZone, jitterMs, members, runsMax, timesMs, periodMs })
+    this.#groupBytes +=
+      bytesOf.group + members.length * bytesOf.offset + timesMs.length * bytesOf.time
   }
 
   #spend(work: number): boolean {
@@ -178,14 +213,14 @@ function memberCount({ byOffset }: ScheduleGroup): number {
 }
 
 /** Returns the nominal time of the group's run with this index, extrapolated if necessary. */
-function timeAt({ timesMs, periodMs }: TimedGroup, index: number): number {
+function timeAt({ timesMs, periodMs }: GroupTimes, index: number): number {
   if (index < timesMs.length) return timesMs[index] ?? Infinity
   return (timesMs[index % timesMs.length] ?? 0) + Math.floor(index / timesMs.length) * periodMs
 }
 
 /** Counts the group's runs with a nominal time before `atMs`, by binary search. */
-function countBefore(timed: TimedGroup, atMs: number): number {
-  const { timesMs, periodMs, group } = timed
+function countBefore(timed: GroupTimes, atMs: number): number {
+  const { timesMs, periodMs, runsMax } = timed
   const periods = Math.floor(Math.max(0, atMs - (timesMs[0] ?? atMs)) / periodMs)
   let [low, high] = [periods * timesMs.length, (periods + 1) * timesMs.length]
   while (low < high) {
@@ -193,5 +228,5 @@ function countBefore(timed: TimedGroup, atMs: number): number {
     if (timeAt(timed, middle) < atMs) low = middle + 1
     else high = middle
   }
-  return Math.min(low, group.runsMax)
+  return Math.min(low, runsMax)
 }

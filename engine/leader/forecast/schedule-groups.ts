@@ -14,6 +14,7 @@ import {
 } from '#engine/shard/codec/schedule-spec'
 import type { TaskSource } from '#engine/shard/state-rows'
 import { idOf, keyPrefix, lifeOf, type ScheduleRecord, siblingKey } from '#machine'
+import { apiCodec } from '#proto'
 import { keys } from '#storage'
 import { type Pacer, workCosts } from './pacer.ts'
 import { slotMs } from './slot-counts.ts'
@@ -24,6 +25,8 @@ export const changedIdsMax = 1_000
 export const sourceIdsMax = 10
 /** The maximum number of distinct time specifications that one scan keeps decoded. */
 const decodedMax = 2_000
+
+const emptySchedule = apiCodec('Schedule').decode(new Uint8Array(0))
 
 type Spec = NonNullable<StoredSchedule['message']['spec']>
 
@@ -100,17 +103,21 @@ export async function groupSchedules(
 }
 
 /**
- * Decodes a schedule's times, with `decoded` as a cache. The returned `message` may come from
- * another schedule with the same times, so only its `spec` may be used.
+ * Decodes a schedule's times, with `decoded` as a cache. The returned `message` has only its
+ * `spec`, since the rest would take several kilobytes for each group.
  */
 function decodeTimes(
   { spec }: ScheduleRecord,
   decoded: Map<string, StoredSchedule>,
 ): StoredSchedule {
   const { times, anchorMs, jitter } = splitSchedule(spec)
-  const stored = decoded.get(times) ?? decodeSchedule(spec)
+  const stored = decoded.get(times) ?? keepOnlyTimes(decodeSchedule(spec))
   if (decoded.size < decodedMax) decoded.set(times, stored)
   return { ...stored, anchorMs, jitter }
+}
+
+function keepOnlyTimes(stored: StoredSchedule): StoredSchedule {
+  return { ...stored, message: { ...emptySchedule, spec: stored.message.spec } }
 }
 
 const serializeSpec = memoized((spec: Spec) => JSON.stringify(spec))

@@ -7,6 +7,7 @@
 
 import { type Clock, nextTurn } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
+import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import type { ShardReplica } from '#engine/shard/replica'
 import { idOf, namespaceOf, type RecordChange, siblingKey } from '#machine'
 import type { StateStore } from '#storage'
@@ -32,6 +33,12 @@ export const shardForecastLimits = {
   unaskedMaxMs: 600_000,
   /** The maximum number of cached plans. Each combination of namespace and what-if needs one. */
   plansMax: 16,
+  /**
+   * This many are kept even beyond the memory plan: the periodic check's, and a user's with and
+   * without a what-if. A plan may take longer to build than a call waits, and must survive until
+   * the caller asks again.
+   */
+  plansMin: 3,
   /** The maximum number of plans built at once. A call that would need another gets no runs. */
   buildsMax: 4,
   /** A plan that cost no more than this, in the unit of `workCosts`, is rebuilt for each call. */
@@ -172,8 +179,8 @@ export class ShardForecaster {
       countedUntilMs: isWhole ? Math.min(tasks.countedUntilMs, plannedUntilMs) : 0,
       planAgeMs: nowMs - (span?.fromMs ?? nowMs),
       approximateCount: plan?.approximateCount ?? 0,
-      changedIds: plan?.schedules.changedIds ?? [],
-      changedCount: plan?.schedules.changedCount ?? 0,
+      changedIds: plan?.changedIds ?? [],
+      changedCount: plan?.changedCount ?? 0,
       narrowsWhatIf: true,
       ...this.#meter.getShardThroughput(nowMs),
       queues,
@@ -238,8 +245,19 @@ export class ShardForecaster {
       .finally(() => {
         cached.building = undefined
         this.#buildCount -= 1
+        this.#evictPlans()
       })
     return cached
+  }
+
+  /** Drops the plans that were used longest ago. Sixteen shards, as usual, share one budget. */
+  #evictPlans(): void {
+    let roomBytes = readMemoryPlan().costlyCacheBytesMax / 16
+    for (const [at, [name, { built, building }]] of [...this.#plans].reverse().entries()) {
+      roomBytes -= built?.plan.bytes ?? 0
+      const isNeeded = at < shardForecastLimits.plansMin || building !== undefined
+      if (roomBytes < 0 && !isNeeded) this.#plans.delete(name)
+    }
   }
 
   async #build(query: ForecastQuery): Promise<BuiltPlan> {

@@ -2,13 +2,15 @@
 // allocated in pages, each for one hour of one queue. Memory therefore depends on the hours and
 // queues in use, not on the number of tasks.
 
+import { type CacheSize, computeCacheCapacity } from '#engine/kernel/caches'
 import type { Span } from '#engine/kernel/time-span'
 
 export const slotMs = 10_000
 export const pageMs = 3_600_000
 const slotsPerPage = pageMs / slotMs
-/** The maximum number of pages in one histogram. Together they take 14 MB. */
+/** The maximum number of pages in one histogram. A node with little memory allows fewer. */
 export const pagesMax = 10_000
+const cacheSize: CacheSize = { usualCount: pagesMax, entryBytes: 1_700, miss: 'costly' }
 
 /** The non-empty slots of one queue, with a count for each. It is sent between nodes. */
 export interface QueueSlots {
@@ -30,14 +32,19 @@ interface Page {
 export class SlotCounts {
   /** The pages, keyed by `namespace/queue` and then by hour since the epoch. */
   readonly #queues = new Map<string, Map<number, Page>>()
+  readonly #pagesMax = computeCacheCapacity(cacheSize)
   #pageCount = 0
   #limitMs = Infinity
   /** The page used last. It is cached because consecutive tasks usually fall on the same page. */
   #last: Page | undefined
 
-  /** Times from here on are not counted, because that would take more than `pagesMax` pages. */
+  /** Times from here on are not counted, because that would take too many pages. */
   get limitMs(): number {
     return this.#limitMs
+  }
+
+  get bytes(): number {
+    return this.#pageCount * cacheSize.entryBytes
   }
 
   /**
@@ -53,7 +60,7 @@ export class SlotCounts {
     page.counts[slot] = before + count
     page.usedCount += Number(before === 0) - Number(before + count === 0)
     if (page.usedCount === 0) this.#dropPage(queue, hour)
-    if (this.#pageCount > pagesMax) this.#dropLastHour()
+    if (this.#pageCount > this.#pagesMax) this.#dropLastHour()
   }
 
   queues(): string[] {
