@@ -37,8 +37,10 @@ import { nextRunMs, scheduleToWire, stateOf } from './schedule-output.ts'
 
 /** The number of schedules to read from a shard in one call. */
 const shardPageMax = 500
+/** The most such calls to one shard for one page of a listing. */
+const shardPagesMax = 4
 /**
- * The maximum number of schedules to load for counting or sorting on this node, which is needed
+ * The maximum number of schedules to read for counting or sorting on this node, which is needed
  * when the shards' search index cannot serve the query.
  */
 const schedulesSortedMax = 100_000
@@ -48,6 +50,12 @@ interface Found {
   readonly schedule: ScheduleRecord
   readonly shard: RaftGroupId
   readonly clockMs: number
+}
+
+interface Scanned {
+  readonly found: Found[]
+  /** The last id that was looked at, if the shard has more schedules. */
+  readonly cutAt: string | undefined
 }
 
 interface Page {
@@ -95,14 +103,7 @@ export const scheduleReadMethods: ScheduleMethods = {
     v.check()
     const { filter } = source
     if (filter !== undefined) return await countByIndex(source, filter)
-    const all = await loadAllMatching(source)
-    const byState = Object.groupBy(all, ({ schedule }) => stateOf(schedule))
-    return {
-      count: String(all.length),
-      activeCount: String(byState.SCHEDULE_STATE_ACTIVE?.length ?? 0),
-      pausedCount: String(byState.SCHEDULE_STATE_PAUSED?.length ?? 0),
-      failingCount: String(all.filter(({ schedule }) => lifeOf(schedule).failuresInRow > 0).length),
-    }
+    return await countByScan(source)
   },
 }
 
@@ -161,6 +162,24 @@ async function countByIndex(
   }
 }
 
+async function countByScan(source: ScheduleQuery): Promise<Output<'CountSchedulesResponse'>> {
+  const counts = { all: 0, active: 0, paused: 0, failing: 0 }
+  for await (const found of scanAllShards(source)) {
+    for (const { schedule } of found) {
+      counts.all += 1
+      if (stateOf(schedule) === 'SCHEDULE_STATE_ACTIVE') counts.active += 1
+      if (stateOf(schedule) === 'SCHEDULE_STATE_PAUSED') counts.paused += 1
+      if (lifeOf(schedule).failuresInRow > 0) counts.failing += 1
+    }
+  }
+  return {
+    count: String(counts.all),
+    activeCount: String(counts.active),
+    pausedCount: String(counts.paused),
+    failingCount: String(counts.failing),
+  }
+}
+
 async function pageByIndex(
   source: ScheduleQuery,
   query: Pick<ScheduleSearch, 'filter' | 'order' | 'descending'>,
@@ -197,28 +216,33 @@ function formatPageToken({ rank, key }: Position): string {
 }
 
 /** Merges the shards' pages, each of which is in key order. */
-async function pageById(source: ScheduleQuery, { pageToken, pageSize }: Paging): Promise<Page> {
-  const isEnough = (count: number, pages: number): boolean => count >= pageSize || pages === 4
+async function pageById(source: ScheduleQuery, paging: Paging): Promise<Page> {
   const shards = allShards(source.context)
-  const parts = await Promise.all(shards.map((shard) => scan(source, shard, pageToken, isEnough)))
+  const parts = await Promise.all(shards.map((shard) => scanShard(source, shard, paging)))
   const id = ({ schedule: { key } }: Found): string => (source.namespace === '' ? key : idOf(key))
   const sorted = parts.flatMap(({ found }) => found).sort((a, b) => compareText(id(a), id(b)))
   // A shard whose scan stopped early may have more schedules that sort before other shards'
   // results. The merged order is therefore reliable only up to the earliest such cut-off.
   const [cut] = parts.flatMap(({ cutAt }) => cutAt ?? []).sort(compareText)
   const sure = cut === undefined ? sorted : sorted.filter((one) => id(one) <= cut)
-  const page = sure.slice(0, countThatFits(sure, pageSize, bytesOf))
+  const page = sure.slice(0, countThatFits(sure, paging.pageSize, bytesOf))
   const last = page.length < sure.length ? page.at(-1) : undefined
   return { page, nextPageToken: last === undefined ? (cut ?? '') : id(last) }
 }
 
 async function pageByOrder(source: ScheduleQuery, order: Order, paging: Paging): Promise<Page> {
-  const all = await loadAllMatching(source)
-  const keyed = all.map((one) => ({ ...one, token: sortKey(source, order, one.schedule) }))
-  const { items, nextPageToken } = paginate(keyed, { ...paging, ...order }, ({ token }) => token)
-  const page = items.slice(0, countThatFits(items, paging.pageSize, bytesOf))
-  const last = page.length < items.length ? page.at(-1) : undefined
-  return { page, nextPageToken: last?.token ?? nextPageToken }
+  // `first` has the schedules that would fill the page so far, and the one after them.
+  let first: (Found & { readonly token: string })[] = []
+  let fitting = 0
+  const bounds = { ...paging, ...order, pageSize: paging.pageSize + 1 }
+  for await (const found of scanAllShards(source)) {
+    const keyed = found.map((one) => ({ ...one, token: sortKey(source, order, one.schedule) }))
+    const { items } = paginate([...first, ...keyed], bounds, ({ token }) => token)
+    fitting = countThatFits(items, paging.pageSize, bytesOf)
+    first = items.slice(0, fitting + 1)
+  }
+  const page = first.slice(0, fitting)
+  return { page, nextPageToken: fitting < first.length ? (page.at(-1)?.token ?? '') : '' }
 }
 
 /** Builds a string that sorts in the requested order. It also serves as the page token. */
@@ -234,36 +258,52 @@ function sortKey({ context }: ScheduleQuery, { by }: Order, schedule: ScheduleRe
   return formatPageToken({ rank, key })
 }
 
-async function loadAllMatching(source: ScheduleQuery): Promise<Found[]> {
-  let all: Found[] = []
+/**
+ * Yields all matching schedules in small batches. Callers must not keep them all, because each has
+ * its payload.
+ */
+async function* scanAllShards(source: ScheduleQuery): AsyncGenerator<readonly Found[]> {
+  let count = 0
   for (const shard of allShards(source.context)) {
-    const room = schedulesSortedMax - all.length
-    all = all.concat((await scan(source, shard, '', (count) => count > room)).found)
-    if (all.length <= schedulesSortedMax) continue
-    const remedy = 'narrow the filter, or order by schedule_id'
-    const message = `more than ${schedulesSortedMax} schedules match; ${remedy}`
-    throw new SchedulerError('OVERLOADED', message, { metadata: { limit: 'schedulesSortedMax' } })
+    for (let afterId: string | undefined = ''; afterId !== undefined; ) {
+      const { found, cutAt }: Scanned = await scanPage(source, shard, afterId)
+      count += found.length
+      if (count > schedulesSortedMax) {
+        const remedy = 'narrow the filter, or order by schedule_id'
+        const message = `more than ${schedulesSortedMax} schedules match; ${remedy}`
+        const metadata = { limit: 'schedulesSortedMax' }
+        throw new SchedulerError('OVERLOADED', message, { metadata })
+      }
+      yield found
+      afterId = cutAt
+    }
   }
-  return all
 }
 
-/** Reads a shard page by page. If it stops before the end, `cutAt` is the last id scanned. */
-async function scan(
+/** Reads a shard until it has found enough to fill a page, or has read `shardPagesMax` times. */
+async function scanShard(source: ScheduleQuery, shard: RaftGroupId, paging: Paging) {
+  const { found, ...first } = await scanPage(source, shard, paging.pageToken)
+  let { cutAt } = first
+  for (let pages = 1; pages < shardPagesMax && cutAt !== undefined; pages += 1) {
+    if (found.length >= paging.pageSize) break
+    const next = await scanPage(source, shard, cutAt)
+    found.push(...next.found)
+    cutAt = next.cutAt
+  }
+  return { found, cutAt }
+}
+
+async function scanPage(
   { context, namespace, stale, call, matches }: ScheduleQuery,
   shard: RaftGroupId,
   afterId: string,
-  isEnough: (count: number, pages: number) => boolean,
-): Promise<{ readonly found: Found[]; readonly cutAt: string | undefined }> {
-  const found: Found[] = []
+): Promise<Scanned> {
   const bounds = { scanMax: shardPageMax, limit: shardPageMax }
-  for (let pages = 1; ; pages += 1) {
-    const list = { kind: 'schedule', namespace, afterId, filter: {}, stale, ...bounds } as const
-    const page = await context.router.call(shard, 'list', list, deadlineOf(context, call))
-    const { clockMs, nextAfterId: cutAt } = page
-    for (const schedule of page.schedules.filter(matches)) found.push({ schedule, shard, clockMs })
-    if (cutAt === undefined || isEnough(found.length, pages)) return { found, cutAt }
-    afterId = cutAt
-  }
+  const list = { kind: 'schedule', namespace, afterId, filter: {}, stale, ...bounds } as const
+  const page = await context.router.call(shard, 'list', list, deadlineOf(context, call))
+  const { clockMs, nextAfterId: cutAt } = page
+  const found = page.schedules.filter(matches).map((schedule) => ({ schedule, shard, clockMs }))
+  return { found, cutAt }
 }
 
 /** Converts schedules to API messages. Reading their newest tasks takes one call per shard. */

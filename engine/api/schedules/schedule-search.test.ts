@@ -51,6 +51,26 @@ test('any part of an id is found, failing schedules come first, and counts follo
   await assert.rejects(pause, /schedule_id_contains is new/)
 })
 
+test('a list by next run has every schedule once, though payloads cut its pages short', async (t) => {
+  const { fixture } = await start(t)
+  const taskTemplate = { ...template, payload: Buffer.alloc(250_000) }
+  const months = Array.from({ length: 25 }, (_, at) => (at * 7) % 25)
+  const nameOf = (month: number): string => `s-${(month * 11) % 25}`
+  for (const month of months) {
+    const seconds = String(Math.floor(fixture.nowMs / 1_000) + (month + 1) * 2_600_000)
+    const spec = { times: [{ seconds }] }
+    await createTestSchedule(fixture, { scheduleId: nameOf(month), spec, taskTemplate })
+  }
+  const expected = months.toSorted((a, b) => a - b).map(nameOf)
+  let pageCount = 0
+  assert.deepEqual(
+    await idsOf(fixture, { orderBy: 'next_run_time' }, () => (pageCount += 1)),
+    expected,
+  )
+  assert.equal(pageCount, 3)
+  assert.deepEqual(await idsOf(fixture, { orderBy: 'next_run_time desc' }), expected.toReversed())
+})
+
 test('the shards find what reading all schedules finds, with the same page tokens', async (t) => {
   const prng = createPrng(firstSeed)
   const { fixture } = await start(t)
