@@ -1,14 +1,15 @@
-// Describes a node's shortages of memory, and what would end them.
+// Describes a node's shortages of memory, and what would end them. It adds a note if the node takes
+// more memory than its setting.
 
-import type { MemoryShortage, NodeReport } from '#engine/cluster/metadata/node-status'
+import type { MemoryExcess, MemoryShortage, NodeReport } from '#engine/cluster/metadata/node-status'
 import { createFinding, type Finding } from '#proto/findings'
 
-type Report = Pick<NodeReport, 'memoryShortages' | 'groups'>
+type Report = Pick<NodeReport, 'memoryShortages' | 'memoryExcess' | 'groups'>
 
 const toMib = (bytes: number): number => Math.round(bytes / 2 ** 20)
 
 export function listMemoryFindings(nodeId: number, report: Report): Finding[] {
-  return (report.memoryShortages ?? []).map((shortage) => {
+  const shortages = (report.memoryShortages ?? []).map((shortage) => {
     const { kind, usedBytes, limitBytes, isCritical } = shortage
     const use = `${toMib(usedBytes)} of ${toMib(limitBytes)} MiB`
     const title = `node ${nodeId} is short of memory: its ${kind} uses ${use}`
@@ -23,6 +24,16 @@ export function listMemoryFindings(nodeId: number, report: Report): Finding[] {
       problem: { id, title, ...explain(shortage, report), command: 'node list' },
     })
   })
+  return report.memoryExcess ? [...shortages, noteExcess(nodeId, report.memoryExcess)] : shortages
+}
+
+/** Nothing enforces the setting, so exceeding it is no problem, and does not block a restart. */
+function noteExcess(nodeId: number, { peakBytes, settingBytes }: MemoryExcess): Finding {
+  const message =
+    `node ${nodeId} takes up to ${Math.ceil(peakBytes / 2 ** 20)} MiB, more than its ` +
+    `node.memory of ${toMib(settingBytes)} MiB: leave it that much room, or reduce its load`
+  const note = { nodeId, subject: 'setting', severity: 'INFO', warnings: [] } as const
+  return createFinding('MEMORY_SHORT', message, note)
 }
 
 function explain(shortage: MemoryShortage, { groups }: Report) {

@@ -44,6 +44,13 @@ export interface MemoryShortage extends Omit<MemoryUse, 'kind'> {
   readonly isCritical: boolean
 }
 
+/** Anonymous memory beyond `node.memory`. */
+export interface MemoryExcess {
+  /** The most that the process has taken in the last minute. */
+  readonly peakBytes: number
+  readonly settingBytes: number
+}
+
 /** Something that a node has found out about itself. */
 export interface NodeFinding {
   readonly kind: FindingKind
@@ -64,6 +71,11 @@ export interface NodeReport extends DiskReport {
   readonly memoryBytes: number
   /** Version 0.8.0 omits it. */
   readonly memoryShortages?: readonly MemoryShortage[]
+  /**
+   * Versions before 0.12.0 omit it. It is not one of `memoryShortages`, because those versions
+   * would list it as a problem.
+   */
+  readonly memoryExcess?: MemoryExcess | undefined
   /**
    * Versions before 0.11.0 omit it. It is not part of `findings`, because 0.10.0 takes a finding of
    * an unknown kind for a sickness, and would stop a rolling upgrade.

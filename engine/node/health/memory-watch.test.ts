@@ -8,12 +8,13 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { listMemoryFindings } from '#engine/api/cluster/memory-findings'
+import { findHealthProblems } from '#engine/api/problems/cluster-problems'
 import { measureSystem } from '../process/memory-use.ts'
 import { MemoryWatch } from './memory-watch.ts'
 
 test('a shortage is listed once it lasts, and ends only when it is clearly over', () => {
   const logged: string[] = []
-  const watch = new MemoryWatch((message) => logged.push(message))
+  const watch = new MemoryWatch((message) => logged.push(message), Infinity)
   const listAfter = (count: number, percent: number): string[] => {
     for (let at = 0; at < count; at += 1) {
       watch.observe([{ kind: 'heap', usedBytes: percent, limitBytes: 100 }])
@@ -29,6 +30,30 @@ test('a shortage is listed once it lasts, and ends only when it is clearly over'
   assert.deepEqual(listAfter(20, 30), ['memory/2/heap WARNING'])
   assert.deepEqual(listAfter(10, 30), [])
   assert.equal(logged.length, 3)
+})
+
+test('a minute above node.memory gives a note, which is no problem and blocks no restart', () => {
+  const mebibyte = 2 ** 20
+  const watch = new MemoryWatch(assert.fail, 512 * mebibyte)
+  const listAfter = (seconds: number, ownMib: number) => {
+    const ownBytes = ownMib * mebibyte
+    for (let at = 0; at < seconds; at += 2) {
+      watch.observe([{ kind: 'machine', usedBytes: ownBytes, limitBytes: 2 ** 33, ownBytes }])
+    }
+    return listMemoryFindings(2, { memoryExcess: watch.excess, groups: [] })
+  }
+  assert.deepEqual(listAfter(58, 600), [])
+  assert.deepEqual(listAfter(2, 512), [])
+  assert.deepEqual(listAfter(58, 534), [])
+  const notes = listAfter(2, 520)
+  assert.partialDeepStrictEqual(notes, [
+    { check: 'memory', severity: 'INFO', blocksRestart: false },
+  ])
+  assert.match(notes[0]?.message ?? '', /^node 2 takes up to 534 MiB, .* node.memory of 512 MiB/)
+  assert.deepEqual([notes[0]?.warnings, findHealthProblems(notes)], [[], []])
+  assert.deepEqual(watch.listShortages(), [], 'older nodes would list a shortage as a problem')
+  assert.equal(listAfter(58, 400).length, 1)
+  assert.deepEqual(listAfter(2, 400), [])
 })
 
 test('the heap is measured without its garbage, and against the limit that was chosen', () => {

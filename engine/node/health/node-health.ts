@@ -17,6 +17,7 @@ import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/sc
 import { loadLimits } from '#engine/kernel/load/load-limits'
 import type { LoadMeter } from '#engine/kernel/load/load-meter'
 import type { NodeConfig } from '#engine/kernel/config'
+import { parseMemory } from '#engine/kernel/memory-setting'
 import { RecentEvents } from '#engine/kernel/recent-events'
 import type { ClockQuorum } from '#engine/leader/clock-quorum'
 import type { Host, RaftGroupHandle } from '#raft/host'
@@ -83,7 +84,8 @@ export class NodeHealth {
     const { electionTicks, tickMs } = node.config.timing
     this.#node = node
     this.disk = new DiskHealth(node.clock, (electionTicks * tickMs) / 2)
-    this.memory = new MemoryWatch(node.warn)
+    const { memory } = node.config.node
+    this.memory = new MemoryWatch(node.warn, memory === undefined ? Infinity : parseMemory(memory))
     this.aside = new StandAside(node.warn)
     this.reachedLimits = new ReachedLimits(node.clock, node.warn)
   }

@@ -142,6 +142,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   return {
     startedMs: node.startedMs,
     memoryShortages: [...health.memory.listShortages(), ...shards.backlog.listShortages()],
+    memoryExcess: health.memory.excess,
     memoryBytes: memory.bytes,
     reachedLimits: health.reachedLimits.list(),
     ...disk,
