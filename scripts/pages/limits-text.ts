@@ -183,6 +183,12 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | waits for the tasks of one shard | {shard/task-waits#waitersMax} | |
 | event streams of a node | {api/events/event-watch#watchersMax} | |
 
+
+These limits do not shrink with \`node.memory\`, so plan for the waits that you expect. Each takes
+about 17 KB over gRPC, 30 KB over HTTP, and up to 80 KB over HTTPS. Of that, 11 to 14 KB are in
+the heap, and a node aborts when its heap is full. With 512 MiB, keep to about 2,000 waits on a
+node.
+
 ## Resource files
 
 These hold for each file of \`schedctl apply\` and \`diff\`, and for YAML that is imported.
