@@ -282,7 +282,10 @@ async function* scanAllShards(source: ScheduleQuery): AsyncGenerator<readonly Fo
 
 /** Reads a shard until it has found enough to fill a page, or has read `shardPagesMax` times. */
 async function scanShard(source: ScheduleQuery, shard: RaftGroupId, paging: Paging) {
-  const { found, ...first } = await scanPage(source, shard, paging.pageToken)
+  // Without a filter, one more than a page is enough. The next page reads the surplus again.
+  const isAll = source.filter !== undefined && Object.keys(source.filter).length === 0
+  const limit = isAll ? Math.min(shardPageMax, paging.pageSize + 1) : shardPageMax
+  const { found, ...first } = await scanPage(source, shard, paging.pageToken, limit)
   let { cutAt } = first
   for (let pages = 1; pages < shardPagesMax && cutAt !== undefined; pages += 1) {
     if (found.length >= paging.pageSize) break
@@ -297,8 +300,9 @@ async function scanPage(
   { context, namespace, stale, call, matches }: ScheduleQuery,
   shard: RaftGroupId,
   afterId: string,
+  limit: number = shardPageMax,
 ): Promise<Scanned> {
-  const bounds = { scanMax: shardPageMax, limit: shardPageMax }
+  const bounds = { scanMax: limit, limit }
   const list = { kind: 'schedule', namespace, afterId, filter: {}, stale, ...bounds } as const
   const page = await context.router.call(shard, 'list', list, deadlineOf(context, call))
   const { clockMs, nextAfterId: cutAt } = page
