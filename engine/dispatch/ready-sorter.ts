@@ -150,7 +150,7 @@ export class ReadySorter {
       if (isExhausted) break
       batchSize *= 2
       const behind: string[] = []
-      for (const task of some) {
+      for (const task of putReleasedFirst(some, due)) {
         bytes += contentBytes(task)
         // Once the budget for full hosts is used up, the rest of the batch stays ready. A task that
         // a wait list has released goes on, since it would lose the room that is reserved for it.
@@ -230,6 +230,24 @@ export class ReadySorter {
       : parkedPerPassMax
     return parkedCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerPassMax
   }
+}
+
+/**
+ * Orders a batch so that, within each priority, the tasks that a breaker has released go first. Their
+ * room at the host is reserved only while they are in a lane. Newer tasks of the same batch would take
+ * it, and send them back to wait.
+ */
+function putReleasedFirst(batch: readonly TaskRecord[], due: DueTasks): readonly TaskRecord[] {
+  const hasWaited = ({ key }: TaskRecord): boolean => isBreakerList(due.lanes.releasedFrom(key))
+  if (!batch.some(hasWaited)) return batch
+  return [...Map.groupBy(batch, (task) => task.definition.priority).values()].flatMap((tasks) => [
+    ...tasks.filter(hasWaited),
+    ...tasks.filter((task) => !hasWaited(task)),
+  ])
+}
+
+function isBreakerList(waitList: string): boolean {
+  return isWaitList(waitList, 'host') || isWaitList(waitList, 'throttle')
 }
 
 /** Returns whether a pass has met so many blocked tasks that it is probably sorting a backlog. */

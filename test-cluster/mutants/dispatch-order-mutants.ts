@@ -252,6 +252,14 @@ export const dispatchOrderMutants: readonly Mutant[] = [
     effect: 'a limited queue gets no connection until an unlimited backlog has ended',
   },
   {
+    id: 'newer-tasks-take-released-room',
+    rule: 'LIMIT-10',
+    file: 'engine/dispatch/ready-sorter.ts',
+    find: 'putReleasedFirst(some, due)',
+    replace: 'some',
+    effect: 'newer tasks take the connections of those that have waited, which then start reversed',
+  },
+  {
     id: 'running-scope-forgotten',
     rule: 'LIMIT-2',
     file: 'engine/dispatch/coordinator/ledger.ts',

@@ -431,11 +431,15 @@ for (const [part, host, formatId] of [
       await scene.call('ResumeQueue', { queueId: 'mail' })
       await scene.pass(2)
       const expected = Array.from({ length: 60 }, (_, at) => `well-${at}`)
-      const ids = scene.requests('well').map(({ taskId }) => taskId)
-      // Until a route is blamed, a few tasks of the others wait for its host, and can be passed.
-      const passable = expected.slice(0, part === 'route' ? 8 : 0)
-      const split = (all: string[]) => Map.groupBy(all, (id) => passable.includes(id))
-      assert.deepEqual(split(ids), split(expected))
+      const requests = scene.requests('well')
+      // Until a route is blamed, tasks of the others wait for its host. Newer tasks may then start
+      // at the same moment as they do, but not earlier.
+      const rankOf = (id: string) => (part === 'route' ? expected.indexOf(id) : 0)
+      requests.sort((a, b) => a.fromMs - b.fromMs || rankOf(a.taskId) - rankOf(b.taskId))
+      assert.deepEqual(
+        requests.map(({ taskId }) => taskId),
+        expected,
+      )
     })
   })
 }
