@@ -78,7 +78,7 @@ export const attemptPromises: readonly ManualPromise[] = [
   },
   {
     name: 'no repetition',
-    cites: ['docs/concepts.md', 'only if nobody who can reach the majority knows its outcome'],
+    cites: ['docs/concepts.md', 'only if schedd did not learn of the success in time'],
     *judge(h) {
       for (const run of h.runs) {
         const final = run.deliveries.slice(0, -1).find((one) => {
@@ -175,7 +175,7 @@ export const attemptPromises: readonly ManualPromise[] = [
   },
   {
     name: 'cancel and update are final',
-    cites: ['docs/concepts.md', 'After the answer no attempt starts with the old definition'],
+    cites: ['docs/concepts.md', 'no attempt starts with the old definition'],
     *judge({ c, runs, event }) {
       const isUpdate = c.event.includes('update')
       if (c.event !== 'cancel' && !isUpdate) return

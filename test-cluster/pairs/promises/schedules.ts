@@ -63,7 +63,7 @@ function missedReason(h: ScheduleHistory, run: Run): string {
 export const schedulePromises: readonly ManualPromise[] = [
   {
     name: 'every occurrence',
-    cites: ['docs/concepts.md', 'Every occurrence is accounted for'],
+    cites: ['docs/concepts.md', 'Every occurrence of a schedule is accounted for'],
     judge: onlyForSchedules(function* ({ c, runs, event }) {
       const dues = runs.map(({ due }) => due)
       if (c.times === 'COMPLETION') {

@@ -78,7 +78,7 @@ function countUnexplainedSeconds(wait: Span, spans: readonly Span[]): number {
 export const startPromises: readonly ManualPromise[] = [
   {
     name: 'never early',
-    cites: ['docs/concepts.md', 'A task never starts early'],
+    cites: ['docs/concepts.md', 'A task does not start early'],
     *judge(h) {
       for (const run of h.runs) {
         const [first] = run.deliveries
