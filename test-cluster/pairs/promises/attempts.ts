@@ -175,7 +175,7 @@ export const attemptPromises: readonly ManualPromise[] = [
   },
   {
     name: 'cancel and update are final',
-    cites: ['docs/concepts.md', 'no attempt starts with the old definition'],
+    cites: ['docs/concepts.md', 'no attempt starts with its old definition'],
     *judge({ c, runs, event }) {
       const isUpdate = c.event.includes('update')
       if (c.event !== 'cancel' && !isUpdate) return
