@@ -83,9 +83,9 @@ export function computeMemoryPlan(settings: MemorySettings, machineBytes: number
     memoryBytes,
     nodesOnMachine,
     oldSpaceBytesMax: isStated ? share(2) : unstatedHeapBytes,
-    // V8 rounds a semi-space up to a power of two.
+    // V8 rounds a semi-space up to a power of two. This share gives 16 MiB to a node with 1 GiB.
     semiSpaceBytesMax: isStated
-      ? Math.min(semiSpaceBytesMax, 2 ** Math.floor(Math.log2(share(64))))
+      ? Math.min(semiSpaceBytesMax, 2 ** Math.floor(Math.log2(share(56))))
       : Infinity,
     isFrugal,
     backlogBytes: isStated ? share(2) : memoryBytes,
@@ -124,9 +124,17 @@ export function readMemoryPlan(): MemoryPlan {
 
 /** Returns the limit for long-lived objects that V8 was started with, or `Infinity`. */
 export function readOldSpaceOption(): number {
+  return readSizeOption(/--max.old.space.size=(\d+)/g)
+}
+
+/** Returns the limit for each half of the young generation that V8 was started with, or `Infinity`. */
+export function readSemiSpaceOption(): number {
+  return readSizeOption(/--max.semi.space.size=(\d+)/g)
+}
+
+function readSizeOption(pattern: RegExp): number {
   const options = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
-  const chosenMib = Number([...options.matchAll(/--max.old.space.size=(\d+)/g)].at(-1)?.[1])
-  return chosenMib * mebibyte || Infinity
+  return Number([...options.matchAll(pattern)].at(-1)?.[1]) * mebibyte || Infinity
 }
 
 /** Returns the size of the heap from which the caches of JavaScript objects take their shares. */

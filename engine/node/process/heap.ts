@@ -4,7 +4,7 @@
 
 import { availableParallelism } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { type MemoryPlan, readMemoryPlan } from '#engine/kernel/memory-plan'
+import { type MemoryPlan, readMemoryPlan, readSemiSpaceOption } from '#engine/kernel/memory-plan'
 
 /**
  * A node with the recommended 4 GiB has more than this. The kernel keeps some memory for itself,
@@ -13,16 +13,32 @@ import { type MemoryPlan, readMemoryPlan } from '#engine/kernel/memory-plan'
 const ample = { memoryBytes: 3.5 * 2 ** 30, heapBytes: 1.5 * 2 ** 30 } as const
 /** A busy node fills about three: its main thread, its webhook thread and LevelDB's merges. */
 const ampleCores = 4
+/**
+ * How much a thread should allocate between two scavenges. In a peak, that takes about as long as a
+ * webhook does. With less, the objects of running attempts reach the old generation, and a peak takes
+ * up to twice as long. With more, each scavenge copies more objects while calls wait.
+ */
+const scavengeBytes = 16 * 2 ** 20
 
 /**
  * Returns how far the heap may outgrow its live objects, in percent. A lower figure saves memory,
  * but brings more full collections, and each holds up calls. V8 never plans beyond its limit.
  */
 function chooseHeapGrowth({ memoryBytes, isFrugal }: MemoryPlan): number {
-  if (isFrugal) return 25
+  if (isFrugal) return clamp(25, (50 * memoryBytes) / 2 ** 30, 60)
   const heapBytes = getHeapStatistics().heap_size_limit
   if (memoryBytes < ample.memoryBytes || heapBytes < ample.heapBytes) return 60
   return memoryBytes < 2 * ample.memoryBytes || heapBytes < 2 * ample.heapBytes ? 150 : 400
+}
+
+/** Returns how full a semi-space may get before it is scavenged, in percent. V8's default is 80. */
+function chooseScavengeTrigger({ semiSpaceBytesMax }: MemoryPlan): number {
+  if (semiSpaceBytesMax === Infinity) return 25
+  return clamp(25, (100 * scavengeBytes) / readSemiSpaceOption(), 80)
+}
+
+function clamp(least: number, value: number, most: number): number {
+  return Math.round(Math.max(least, Math.min(value, most)))
 }
 
 /** Sets V8's flags for the whole process. Call it before starting a node. */
@@ -30,7 +46,9 @@ export function tuneHeap(): void {
   const plan = readMemoryPlan()
   // By default, V8 starts a full collection for every 32 MiB of new buffers, which can be many
   // times a second while entries are replicated. This flag counts buffers as part of the heap.
-  setFlagsFromString('--external-memory-accounted-in-global-limit')
+  // A small node does without it. V8 limits that sum to twice the old generation, and a thread that
+  // holds more payloads than that would collect without pause.
+  if (!plan.isFrugal) setFlagsFromString('--external-memory-accounted-in-global-limit')
   // V8 allocates objects directly in the old generation if it expects them to live long. It wrongly
   // expects that of the temporary objects for writing records.
   setFlagsFromString('--no-allocation-site-pretenuring')
@@ -39,9 +57,7 @@ export function tuneHeap(): void {
   // longer has the flag.
   if (!plan.isFrugal && process.versions.node.startsWith('24.'))
     setFlagsFromString('--no-memory-reducer-favors-memory')
-  // In a peak, many young objects are still alive and must be copied, while calls wait. Scavenging
-  // when the generation is a quarter full keeps those pauses short.
-  setFlagsFromString('--minor-gc-task-trigger=25')
+  setFlagsFromString(`--minor-gc-task-trigger=${chooseScavengeTrigger(plan)}`)
   setFlagsFromString(`--heap-growing-percent=${chooseHeapGrowth(plan)}`)
   if (availableParallelism() / plan.nodesOnMachine < ampleCores) restrainHelperThreads()
 }
@@ -50,7 +66,6 @@ export function tuneHeap(): void {
 function restrainHelperThreads(): void {
   setFlagsFromString('--no-parallel-scavenge')
   // When a peak begins, V8 compiles hundreds of functions at once.
-  setFlagsFromString('--concurrent-turbofan-max-threads=1')
   setFlagsFromString('--concurrent-maglev-max-threads=1')
   // Much of that code runs only once per batch or API call. These flags make the optimizer wait for
   // 20,000 invocations instead of 3,000, and inline 200 bytes of bytecode instead of 920.

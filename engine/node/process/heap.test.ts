@@ -1,0 +1,49 @@
+// Counts V8's collections in a process that is tuned like a node. A failure means that a node with
+// little memory spends its time on garbage.
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { test } from 'node:test'
+import { computeMemoryPlan } from '#engine/kernel/memory-plan'
+
+const mebibyte = 2 ** 20
+
+/** Holds `heldMib` of buffers, and allocates 512 MiB of garbage in small turns of the event loop. */
+function countCollections(memory: string, heldMib: number): Record<string, number> {
+  const { oldSpaceBytesMax, semiSpaceBytesMax } = computeMemoryPlan({ memory }, Infinity)
+  const script = `
+    import { GCProfiler } from 'node:v8'
+    import { planMemory } from '${new URL('../../kernel/memory-plan.ts', import.meta.url).href}'
+    import { tuneHeap } from '${new URL('heap.ts', import.meta.url).href}'
+    planMemory({ memory: '${memory}' })
+    tuneHeap()
+    globalThis.held = Array.from({ length: ${heldMib} }, () => Buffer.alloc(2 ** 20))
+    const profiler = new GCProfiler()
+    profiler.start()
+    for (let turn = 0; turn < 8_192; turn += 1) {
+      globalThis.garbage = new Array(8_192).fill(turn)
+      await new Promise(setImmediate)
+    }
+    const counts = { Scavenge: 0, MarkSweepCompact: 0 }
+    for (const { gcType } of profiler.stop().statistics) counts[gcType] += 1
+    console.log(JSON.stringify(counts))`
+  const options = [
+    `--max-old-space-size=${oldSpaceBytesMax / mebibyte}`,
+    `--max-semi-space-size=${semiSpaceBytesMax / mebibyte}`,
+    // In a peak, the surviving objects make the young generation grow to its limit.
+    `--min-semi-space-size=${semiSpaceBytesMax / mebibyte}`,
+  ]
+  const env = { ...process.env, NODE_OPTIONS: '' }
+  const args = [...options, '--input-type=module', '--eval', script]
+  return JSON.parse(execFileSync(process.execPath, args, { env, encoding: 'utf8' }))
+}
+
+test('a node with 512 MiB that holds 420 MiB of payloads does not collect without pause', () => {
+  const { MarkSweepCompact: count = Infinity } = countCollections('512MiB', 420)
+  assert.ok(count <= 4, `${count} full collections`)
+})
+
+test('a node with 1 GiB allocates at least 8 MiB between two scavenges', () => {
+  const { Scavenge: count = 0 } = countCollections('1GiB', 0)
+  assert.ok(count > 0 && count <= 512 / 8, `${count} scavenges`)
+})
