@@ -194,7 +194,7 @@ export class ShardLimits {
     const { permits } = this
     if (shared !== undefined || classifyScope(scope) !== 'KEY') return false
     if (permits === undefined || !permits.canAsk(task)) return false
-    // The task must not pass an earlier one of its key, wherever that waits.
+    // The task must not pass an earlier one that waits in its line, for memory, or with a permit.
     const isBehind =
       this.waiting.hasOlderTask(task) ||
       permits.held.hasReturnedTask(scope) ||
