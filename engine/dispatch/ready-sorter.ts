@@ -233,9 +233,9 @@ export class ReadySorter {
 }
 
 /**
- * Orders a batch so that, within each priority, the tasks that a breaker has released go first. Their
- * room at the host is reserved only while they are in a lane. Newer tasks of the same batch would take
- * it, and send them back to wait.
+ * Orders a batch so that, within each priority, the tasks that a breaker has released go first.
+ * Their room at the host is reserved only while they are in a lane. Newer tasks of the same batch
+ * would take it, and send them back to wait.
  */
 function putReleasedFirst(batch: readonly TaskRecord[], due: DueTasks): readonly TaskRecord[] {
   const hasWaited = ({ key }: TaskRecord): boolean => isBreakerList(due.lanes.releasedFrom(key))

@@ -127,7 +127,7 @@ export function readOldSpaceOption(): number {
   return readSizeOption(/--max.old.space.size=(\d+)/g)
 }
 
-/** Returns the limit for each half of the young generation that V8 was started with, or `Infinity`. */
+/** Returns the limit for a semi-space that V8 was started with, or `Infinity`. */
 export function readSemiSpaceOption(): number {
   return readSizeOption(/--max.semi.space.size=(\d+)/g)
 }

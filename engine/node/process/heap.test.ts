@@ -8,7 +8,7 @@ import { computeMemoryPlan } from '#engine/kernel/memory-plan'
 
 const mebibyte = 2 ** 20
 
-/** Holds `heldMib` of buffers, and allocates 512 MiB of garbage in small turns of the event loop. */
+/** Holds `heldMib` of buffers, and allocates 512 MiB of garbage in many short turns. */
 function countCollections(memory: string, heldMib: number): Record<string, number> {
   const { oldSpaceBytesMax, semiSpaceBytesMax } = computeMemoryPlan({ memory }, Infinity)
   const script = `

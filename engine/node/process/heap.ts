@@ -15,8 +15,8 @@ const ample = { memoryBytes: 3.5 * 2 ** 30, heapBytes: 1.5 * 2 ** 30 } as const
 const ampleCores = 4
 /**
  * How much a thread should allocate between two scavenges. In a peak, that takes about as long as a
- * webhook does. With less, the objects of running attempts reach the old generation, and a peak takes
- * up to twice as long. With more, each scavenge copies more objects while calls wait.
+ * webhook does. With less, the objects of running attempts reach the old generation, and a peak
+ * takes up to twice as long. With more, each scavenge copies more objects while calls wait.
  */
 const scavengeBytes = 16 * 2 ** 20
 
