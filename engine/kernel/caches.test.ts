@@ -2,6 +2,7 @@
 // caches of the usual size, or that a node without the setting has lost them.
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
@@ -29,4 +30,15 @@ test('a worker thread sizes its caches by the setting of its process', async (t)
   const thread = new Worker(program, { eval: true, workerData: size })
   t.after(() => thread.terminate())
   assert.deepEqual(await once(thread, 'message'), [computeCacheCapacity(size)])
+})
+
+test('sizing a cache loads no package, since every delivery thread would hold its own copy', () => {
+  const script = `
+    import { registerHooks } from 'node:module'
+    registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) })
+    await import('${import.meta.resolve('./caches.ts')}')`
+  const args = ['--input-type=module', '--eval', script]
+  const loaded = execFileSync(process.execPath, args, { encoding: 'utf8' })
+  assert.match(loaded, /memory-plan/)
+  assert.doesNotMatch(loaded, /node_modules/)
 })

@@ -13,7 +13,7 @@ import { oidcSchema, requireVerifiedEmail } from './oidc-config.ts'
 import { awsSchema } from './aws-config.ts'
 import { backupSchema } from './backup-config.ts'
 import { tracingSchema } from './tracing-config.ts'
-import { memorySchema } from './memory-setting.ts'
+import { memorySchema } from './memory-schema.ts'
 import { metricsConfig } from './metrics-config.ts'
 
 /** How long audit records are kept unless the configuration says otherwise. */

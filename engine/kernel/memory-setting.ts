@@ -1,7 +1,5 @@
 // Reads and checks `node.memory`, the amount of memory that a node may take.
 
-import { z } from 'zod'
-
 const mebibyte = 2 ** 20
 /** With less, the program itself would leave too little of the heap for tasks. */
 export const memoryBytesMin: number = 384 * mebibyte
@@ -30,20 +28,3 @@ export function findMemoryFault(amount: unknown): { cause: string; fix: string }
     ? { cause: `${shown} has no unit, so it counts bytes`, fix: `${fix}, with its unit` }
     : { cause: `${shown} is too little for a node`, fix }
 }
-
-const formatFault = ({ input }: { readonly input?: unknown }): string => {
-  const fault = findMemoryFault(input)
-  return `${fault?.cause}; ${fault?.fix}`
-}
-
-export const memorySchema = z
-  .union([z.string(), z.number()], { error: formatFault })
-  .refine((amount) => findMemoryFault(amount) === undefined, { error: formatFault })
-  .optional()
-  .meta({ since: '0.11.0' })
-  .describe(
-    'How much memory this node may take, such as `512MiB` or `2GiB`, and at least ' +
-      `\`${memoryBytesMin / mebibyte}MiB\`. The node sizes its heap, caches and buffers to fit. ` +
-      '`M`, `MB` and `Mi` also mean MiB. Without it, the node takes the whole machine or ' +
-      'container to be its own.',
-  )
