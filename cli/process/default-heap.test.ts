@@ -21,3 +21,11 @@ test('the heap follows the true limit, and is left to V8 if that has seen it', (
   assert.equal(listOptions(8, 0.25), '--max-old-space-size=2048 --max-semi-space-size=64')
   assert.equal(listOptions(24, 0.25), '--max-old-space-size=4096 --max-semi-space-size=64')
 })
+
+test("a parent's limit leaves a heap as it is if that takes at most half of it", () => {
+  // Under cgroup v1, every pod without a limit has that of its machine's pods together.
+  const plan = correctDefaultHeap(setupTools.planMemory({}), 14 * gibibyte, 15.6 * gibibyte)
+  assert.equal(plan.oldSpaceBytesMax, 4 * gibibyte)
+  assert.equal(listOptions(6, 24), '--max-old-space-size=3072 --max-semi-space-size=64')
+  assert.equal(listOptions(6, 8), '--max-old-space-size=2048 --max-semi-space-size=64')
+})

@@ -14,7 +14,9 @@ export function correctDefaultHeap(
   reportedBytes: number = Math.min(totalmem(), process.constrainedMemory() || Infinity),
 ): setupTools.MemoryPlan {
   if (machineBytes === reportedBytes) return plan
-  const ceilingBytes = (machineBytes < 15 * gibibyte ? 2 : 4) * gibibyte
+  // V8's ceiling doubles at 15 GiB. A parent's limit just below that must not halve a heap that
+  // fits into it, so the larger figure chooses the ceiling.
+  const ceilingBytes = (Math.max(machineBytes, reportedBytes) < 15 * gibibyte ? 2 : 4) * gibibyte
   const oldBytes = Math.max(oldSpaceBytesMin, Math.min(machineBytes / 2, ceilingBytes))
   const semiBytes = oldBytes > oldSpaceBytesMin ? Math.min(oldBytes / 32, 64 * mebibyte) : mebibyte
   return {
