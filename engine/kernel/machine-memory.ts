@@ -8,9 +8,12 @@ import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { dirname, join } from 'node:path'
 
-/** Returns the memory of the machine, or the lowest limit that applies to this process. */
+/** This is read while the module loads, because a simulated node must not touch real files. */
+const limitBytes = readLimitBytes('/', process.constrainedMemory())
+
+/** Returns the memory of the machine, or the lowest limit that applied when this process began. */
 export function readMachineBytes(): number {
-  return Math.min(totalmem(), readLimitBytes('/', process.constrainedMemory()))
+  return Math.min(totalmem(), limitBytes)
 }
 
 /**
@@ -50,7 +53,9 @@ function listFolders(mount: string, path: string | undefined): string[] {
 }
 
 /** The word `max` and a missing file both mean that there is no limit. */
-const parseLimit = (text: string): number => Number(text) || Infinity
+function parseLimit(text: string): number {
+  return Number(text) || Infinity
+}
 
 function readText(...path: string[]): string {
   try {
