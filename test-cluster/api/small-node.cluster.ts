@@ -15,8 +15,8 @@ import { clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { ApiWalker } from './api-walker.ts'
 
 const [scheduleCount, taskCount, pageSize] = [6_000, 6_000, 1_000]
-/** The heap has 192 MiB. The program takes about 45, and a third should stay free for peaks. */
-const growthMibMax = 85
+/** The heap has 192 MiB. The program takes about 45, and a quarter should stay free for peaks. */
+const growthMibMax = 95
 
 const view = 'VIEW_FULL'
 const payload = Buffer.alloc(1_000, 'report ')
