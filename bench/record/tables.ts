@@ -86,6 +86,7 @@ const headline: BuildTable = (read) => {
     const cells = sides.map((side) => showMedian(convertFor(label, read('midnight', figure, side))))
     return [label, '', ...cells]
   }
+  const steadyRate = (step: StepName): string => showMedian(read(step, 'capacity'))
   const toCustomers = ['schedd', 'bullmq-always'].map((side) =>
     showMedian(inSeconds(read('realistic-50', 'dispatch delay p99', side))),
   )
@@ -94,6 +95,13 @@ const headline: BuildTable = (read) => {
     ['jobs enqueued per second by one caller', ...rates('enqueue')],
     ['jobs run per second with 1 slot', ...rates('backlog-1')],
     ['the same with 100 slots', ...rates('backlog-100')],
+    [
+      'webhooks per second to 3,000 HTTPS hosts, while 99 % of calls take under 100 ms',
+      steadyRate('steady-realistic'),
+      '',
+      steadyRate('steady-realistic-3'),
+      '',
+    ],
     [
       'p99 delay when 50,000 webhooks to 3,000 HTTPS hosts are due at once (s)',
       ...toCustomers,
