@@ -25,7 +25,8 @@ const scavengeBytes = 16 * 2 ** 20
  * but brings more full collections, and each holds up calls. V8 never plans beyond its limit.
  */
 function chooseHeapGrowth({ memoryBytes, isFrugal }: MemoryPlan): number {
-  if (isFrugal) return clamp(25, (50 * memoryBytes) / 2 ** 30, 60)
+  // With more, a peak to thousands of HTTPS hosts comes too close to a setting of 1 GiB.
+  if (isFrugal) return 25
   const heapBytes = getHeapStatistics().heap_size_limit
   if (memoryBytes < ample.memoryBytes || heapBytes < ample.heapBytes) return 60
   return memoryBytes < 2 * ample.memoryBytes || heapBytes < 2 * ample.heapBytes ? 150 : 400
