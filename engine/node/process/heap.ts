@@ -16,7 +16,7 @@ const ampleCores = 4
 /**
  * How much a thread should allocate between two scavenges. In a peak, that takes about as long as a
  * webhook does. With less, the objects of running attempts reach the old generation, and a peak
- * takes up to twice as long. With more, each scavenge copies more objects while calls wait.
+ * takes much longer. With more, each scavenge copies more objects while calls wait.
  */
 const scavengeBytes = 16 * 2 ** 20
 
