@@ -30,6 +30,10 @@ export const plan = {
   'steady-plain-3': { command: 'steady --rate 1800', passes: 1 },
   sustained: { command: 'sustained --nodes 1 --pending 100000 --minutes 2', passes: 1 },
   midnight: { command: `midnight ${bullMq}`, passes: 2 },
+  'midnight-1': { command: 'midnight --nodes 1', passes: 2 },
+  'midnight-1-1GiB': { command: 'midnight --nodes 1 --memory 1GiB', passes: 2 },
+  'midnight-1-768MiB': { command: 'midnight --nodes 1 --memory 768MiB', passes: 1 },
+  'midnight-3-512MiB': { command: 'midnight --memory 512MiB', passes: 1 },
   'realistic-50': {
     command: `midnight ${realistic} --tasks 50000 --cold --peer bullmq-always`,
     passes: 2,

@@ -24,13 +24,11 @@ import { runSuffix, type Subject } from '../subject.ts'
 
 export const countDefault = 200_000
 const scheduleShare = 0.15
-/** The receivers of the steady loads and of an aged store. */
-export const hostCount = 8
 /**
  * A node opens 64 connections to a receiver. With eight receivers, it could not send 200,000
  * webhooks in less than 39 s, however fast it is.
  */
-const peakHostCount = 16
+export const hostCount = 16
 export const answerMs = 100
 export const probePace = { perSecond: 25, cancelEvery: 1 }
 /**
@@ -192,7 +190,7 @@ function chooseCaller(subject: Subject, { kill }: ScenarioOptions): Caller {
 
 async function prepare(subject: Subject, options: ScenarioOptions): Promise<MidnightSetup> {
   const { barrier, tasks: count = countDefault } = options
-  const urls = await subject.sink.slowHosts(peakHostCount, answerMs)
+  const urls = await subject.sink.slowHosts(hostCount, answerMs)
   const { customers } = subject.sink
   const registerAndRestart = async (scene: MidnightSetup): Promise<MidnightSetup> => {
     await registerScene(subject, scene)
