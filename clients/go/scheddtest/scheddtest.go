@@ -55,7 +55,7 @@ func Start(t testing.TB, flags ...string) *Cluster {
 	t.Helper()
 	program, err := exec.LookPath(cmp.Or(os.Getenv("SCHEDD_TESTING_BIN"), "schedd-testing"))
 	if err != nil {
-		t.Fatalf("scheddtest: %v: unpack the release tarball and put its bin/ on PATH, or set SCHEDD_TESTING_BIN", err)
+		t.Fatalf("scheddtest: %v: put the program schedd-testing on PATH, or its path in SCHEDD_TESTING_BIN", err)
 	}
 	// The server has its own context so that it stops after the workers, which use the test's.
 	// Stopping the server then ends their last polls.
