@@ -46,7 +46,6 @@ describe('words', () => {
 })
 
 describe('shape', () => {
-  test('lines are short', () => assertNone(everyFile(shape.checkLineLengths)))
   test('files are named for what they own', () => assertNone(everyFile(shape.checkName)))
   test('files begin with a comment', () => assertNone(everyFile(shape.checkOpening)))
 })

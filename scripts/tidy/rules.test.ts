@@ -208,14 +208,6 @@ describe('words', () => {
 })
 
 describe('shape', () => {
-  test('a line is at most 100 characters', () => {
-    const lines = ['x'.repeat(100), 'x'.repeat(101)].join('\n')
-    const findings = shape.checkLineLengths(sourceFile('a.ts', lines))
-    assert.deepEqual(
-      findings.map((finding) => finding.line),
-      [2],
-    )
-  })
   test('names say what a file owns', () => {
     const names = ['engine/utils/a.ts', 'engine/string-utils.ts', 'base/helpers.ts']
     for (const name of names) assert.equal(shape.checkName(sourceFile(name, '')).length, 1, name)

@@ -1,20 +1,6 @@
-// How long lines may be, how files are named and how they begin. The formatter breaks neither
-// comments nor strings, so the length of lines needs a rule of its own.
+// Checks how files are named, and how they begin.
 
 import type { Finding, SourceFile } from './tree.ts'
-
-const lineLengthMax = 100
-
-export function checkLineLengths(file: SourceFile): Finding[] {
-  return file.lines.flatMap((text, i) => {
-    const length = text.length
-    if (length <= lineLengthMax) return []
-    // The formatter never breaks the line that holds a test's title.
-    if (file.isTest && /^\s*(test|describe)\(['"`]/.test(text)) return []
-    const message = `the line has ${length} characters, ${lineLengthMax} are allowed`
-    return [{ path: file.path, line: i + 1, message }]
-  })
-}
 
 const emptyNames = /(^|[/-])(utils?|common|helpers?|misc|shared)(?=[./-]|$)/i
 

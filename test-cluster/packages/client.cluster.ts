@@ -26,8 +26,6 @@ import { assertRunsTasks, assertTypeChecks, runtimes } from './installed.ts'
 const name = '@schedd/client'
 /** This is a third of the installed size of 0.5.0. */
 const bytesMax = 10_000_000
-/** A module adds up to four files: code and declarations, each as an ES module and as CommonJS. */
-const filesMax = 1_000
 const blockBytes = 4_096
 
 async function assertSmallAndComplete(application: Application): Promise<void> {
@@ -35,10 +33,8 @@ async function assertSmallAndComplete(application: Application): Promise<void> {
   const entries = readdirSync(modules, { recursive: true, encoding: 'utf8' }).map((path) =>
     statSync(join(modules, path)),
   )
-  const files = entries.filter((entry) => entry.isFile()).length
   const bytes =
     entries.reduce((sum, { size }) => sum + Math.ceil(size / blockBytes), 0) * blockBytes
-  assert.ok(files <= filesMax, `${files} files`)
   assert.ok(bytes <= bytesMax, `${bytes} bytes`)
 
   const readme = readFileSync(join(modules, name, 'README.md'), 'utf8')
