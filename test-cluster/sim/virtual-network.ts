@@ -59,6 +59,8 @@ export class VirtualNetwork {
    * metadata group's small entries still arrive.
    */
   readonly losingEntries: Set<number> = new Set()
+  /** These nodes get no entries of the metadata group either. */
+  readonly losingAllEntries: Set<number> = new Set()
   networkFaults: NetworkFaults = noNetworkFaults
   /** If true, snapshot streams often break in the middle. */
   breaksStreams = false
@@ -173,6 +175,7 @@ export class VirtualNetwork {
     this.breaksStreams = false
     this.stalls.clear()
     this.losingEntries.clear()
+    this.losingAllEntries.clear()
     for (const link of this.links.values()) {
       link.isCut = false
       link.cloggedUntilMs = 0

@@ -173,9 +173,11 @@ export class VirtualPeers implements PeerNetwork {
   // ---------------------------------------------------------------------------------------- frames
 
   send(to: NodeId, group: RaftGroupId, message: PeerMessage): void {
-    const { silencedGroups, losingEntries } = this.sim.network
-    const isLarge = group !== 0 && message.type === 'AppendEntries' && message.entries.length > 0
-    if (silencedGroups.has(group) || (isLarge && losingEntries.has(nodeOf(to)))) return
+    const { silencedGroups, losingEntries, losingAllEntries } = this.sim.network
+    const hasEntries = message.type === 'AppendEntries' && message.entries.length > 0
+    const node = nodeOf(to)
+    const losesEntries = losingAllEntries.has(node) || (group !== 0 && losingEntries.has(node))
+    if (silencedGroups.has(group) || (hasEntries && losesEntries)) return
     this.sim.onRaft(this.options.self, group, message)
     this.frameTo(nodeOf(to)).messages.push({ group, message })
   }

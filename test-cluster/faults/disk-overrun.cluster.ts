@@ -1,0 +1,50 @@
+// Writes to a tiny disk faster than its node can notice. "Disk space" in docs/operate/runbooks.md
+// states this known fault. If the node refuses the work in time, correct that page and this test.
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { clientFor, clusterFor, within } from '../rig/cluster-fixture.ts'
+import { mountDisk } from '../rig/small-disk.ts'
+
+const diskMib = 32
+/** The batches that are under way together are larger than the disk, whatever the machine's speed. */
+const producerCount = 24
+const later = { worker: { handler: 'work' }, delayMs: 86_400_000 }
+
+test('known fault: a fast producer stops a node with a small disk, which loses nothing', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'schedd-disk-'))
+  const disk = join(directory, 'node-1', 'data')
+  if (!mountDisk(t, disk, diskMib)) {
+    return t.skip('needs mount: mounting a tmpfs is not permitted here')
+  }
+  const cluster = await clusterFor(t, { nodes: 1, directory })
+  await cluster.start()
+  const node = cluster.process(1)
+  const producer = clientFor(t, cluster, { deadlineMs: 60_000, retry: { attemptsMax: 1 } })
+  const payload = (): Buffer => randomBytes(200_000)
+  const acknowledged = [(await producer.createTask({ ...later, payload: payload() })).taskId]
+
+  const produceUntilError = async (): Promise<void> => {
+    for (let hasFailed = false; !hasFailed; ) {
+      const tasks = Array.from({ length: 10 }, () => ({ ...later, payload: payload() }))
+      const results = await producer.batchCreateTasks(tasks).catch(() => [])
+      const taskIds = results.flatMap(({ task }) => task?.taskId ?? [])
+      acknowledged.push(...taskIds)
+      hasFailed = taskIds.length < tasks.length
+    }
+  }
+  await Promise.all(Array.from({ length: producerCount }, produceUntilError))
+  const fatal = await within(60_000, 'the stop of the node', node.event('fatal'))
+  assert.match(String(fatal['error']), /no space left|disk is full/i)
+  assert.equal(await node.ended(), 1)
+
+  execFileSync('mount', ['-o', 'remount,size=512m', disk])
+  await cluster.restart(1)
+  const reader = clientFor(t, cluster)
+  for (const taskId of acknowledged) assert.equal((await reader.getTask(taskId)).taskId, taskId)
+})
