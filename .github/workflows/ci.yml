@@ -67,3 +67,11 @@ jobs:
           MINUTES: ${{ inputs.minutes || 60 }}
       - if: matrix.suite == 'mutants'
         run: npm run mutants
+      - name: Keep the logs of the failed tests' nodes
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-${{ strategy.job-index }}
+          path: .schedd/test-logs/
+          include-hidden-files: true
+          if-no-files-found: ignore

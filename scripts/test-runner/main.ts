@@ -2,6 +2,7 @@
 // on all cores. docs/internals/testing.md explains the tiers and the options.
 
 import { availableParallelism, totalmem } from 'node:os'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { quickChecks, slowChecks } from '../static-checks.ts'
 import { root } from '../steps.ts'
@@ -62,6 +63,9 @@ async function main(): Promise<boolean> {
   // The type checker, the linter and many servers are written in Go. This trades memory for CPU.
   if (!isQuick) process.env['GOGC'] ??= '300'
   process.env['SCHEDD_TEST_BUNDLE'] ??= await bundleProgram()
+  // The folder is created only if a test with real nodes fails.
+  const runName = new Date().toISOString().replaceAll(':', '-')
+  process.env['SCHEDD_TEST_LOGS'] ??= join(root, '.schedd', 'test-logs', runName)
   const lanes = chooseLaneCount()
   console.log(`${jobs.length} jobs, ${lanes} at a time`)
   await run.runAll(jobs, lanes)

@@ -1,9 +1,9 @@
 // A reporter for node:test that writes one JSON line for each result. The test runner reads these
 // lines (test-process.ts) and prints its own summary.
 
-import { readFileSync } from 'node:fs'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect } from 'node:util'
+import { readCpuTime } from './cpu-time.ts'
 
 export type ReportLine =
   | { readonly kind: 'pass'; readonly name: string; readonly ms: number }
@@ -23,16 +23,9 @@ export async function* report(source: AsyncIterable<TestEvent>): AsyncGenerator<
     const fact = toLine(event)
     for (const each of [fact, suiteEnd(event)]) if (each) yield `${JSON.stringify(each)}\n`
   }
-  yield `${JSON.stringify({ kind: 'end', cpuMs: readCpuMs() } satisfies ReportLine)}\n`
-}
-
-/** Returns the CPU time of this process and of the descendants that it has waited for. */
-function readCpuMs(): number | undefined {
-  if (process.platform !== 'linux') return undefined
-  const stat = readFileSync('/proc/self/stat', 'utf8')
-  const fields = stat.slice(stat.lastIndexOf(') ') + 2).split(' ')
-  // These are utime, stime, cutime and cstime, in hundredths of a second.
-  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * 10, 0)
+  const used = readCpuTime('self')
+  const cpuMs = used && used.ownMs + used.descendantsMs
+  yield `${JSON.stringify({ kind: 'end', cpuMs } satisfies ReportLine)}\n`
 }
 
 function toLine(event: TestEvent): ReportLine | undefined {

@@ -1,6 +1,7 @@
 // Runs a randomized test file with a given seed, and says how to repeat and pin its failures.
 
 import { type ProcessResult, runTestProcess } from './test-process.ts'
+import { limitByCpuTime } from './time-limits.ts'
 
 export interface SeededRun {
   readonly file: string
@@ -17,8 +18,7 @@ export function runWithSeed({ file, seed, seeds, test }: SeededRun): Promise<Pro
   return runTestProcess({
     paths: [file],
     env: { SEED: String(seed), SEEDS: String(seeds ?? '') },
-    testMsMax: msMax,
-    msMax,
+    ...limitByCpuTime({ testMsMax: msMax, msMax }),
     namePattern: test && `^${test.replaceAll(/[$()*+./?[\\\]^{|}]/g, '\\$&')}$`,
   })
 }

@@ -1,4 +1,5 @@
-// Formats the summary of a test run: skipped tests, failures and how to reproduce them, and totals.
+// Formats the summary of a test run: known faults, skipped tests, failures and how to reproduce
+// them, and totals.
 
 import { relative } from 'node:path'
 import { formatSeconds, root } from '../steps.ts'
@@ -6,6 +7,8 @@ import { count } from './test-process.ts'
 import type { Failure, TestRun } from './test-run.ts'
 
 const detailLinesMax = 15
+/** A test whose title begins with this asserts the symptom of a fault that we keep. */
+const knownFaultMark = 'known fault: '
 
 export function formatSummary({ results, failures }: TestRun, ms: number): string[] {
   const facts = results.flatMap((result) => result.facts)
@@ -15,9 +18,17 @@ export function formatSummary({ results, failures }: TestRun, ms: number): strin
   const skips = results.flatMap(({ path, facts }) =>
     facts.flatMap((fact) => (fact.kind === 'skip' ? [`skipped in ${path}: ${fact.reason}`] : [])),
   )
+  const knownFaults = results.flatMap(({ path, facts }) =>
+    facts.flatMap((fact) =>
+      fact.kind === 'pass' && fact.name.startsWith(knownFaultMark)
+        ? [`known fault in ${path}: ${fact.name.slice(knownFaultMark.length)}`]
+        : [],
+    ),
+  )
   const verdict = failures.length > 0 ? 'FAILED' : passed === 0 ? 'NO TEST RAN' : 'passed'
   return [
     '',
+    ...knownFaults,
     ...new Set(skips),
     ...failures.map(formatFailure),
     // A service that keeps only the last few lines should still show every failed test.

@@ -87,6 +87,16 @@ describe('a test file', () => {
     assert.match((await run(spinning, { msMax: 1000 })).problem ?? '', /longer than 1 s/)
   })
 
+  test('is ended for computing too long, but not for waiting as long (RUNNER-5)', async () => {
+    const limits = { cpuMsMax: 1_000 }
+    const [spinning, waiting] = [
+      await run("test('a', () => { for (;;) {} })", limits),
+      await run("test('a', () => new Promise((end) => setTimeout(end, 3_500)))", limits),
+    ]
+    assert.match(spinning.problem ?? '', /more than 1 s of CPU/)
+    assert.equal(waiting.problem, undefined)
+  })
+
   test('takes with it what it started (RUNNER-1)', async () => {
     // The orphan holds our pipe: as long as it lives, the result does not come.
     const orphan = "spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], options).unref()"

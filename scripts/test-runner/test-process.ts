@@ -1,6 +1,6 @@
 // Runs one or more test files in a child process with its own process group and a time limit, and
 // returns the results of each file.
-//   RUNNER-1. A process that takes longer than its limit is ended, with every process it started.
+//   RUNNER-1. A process that exceeds a time limit is ended, with every process it started.
 //   RUNNER-2. A file that neither ran nor skipped a test is a failure: it proved nothing.
 //   RUNNER-3. The text kept of one process is bounded.
 
@@ -9,16 +9,16 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root } from '../steps.ts'
+import { readCpuTime } from './cpu-time.ts'
 import { buildQuickEnvironment } from './quick-environment.ts'
 import type { ReportLine } from './reporter.ts'
+import type { TimeLimits } from './time-limits.ts'
 
-export interface TestProcess {
+export interface TestProcess extends TimeLimits {
   readonly paths: readonly string[]
   readonly env: Readonly<Record<string, string>>
   /** Whether `env` is added to the environment of quick tests, instead of this process's. */
   readonly hidesHost?: boolean
-  readonly testMsMax: number
-  readonly msMax: number
   /**
    * Runs only the tests whose name matches. A file may then run no test without failing, as long as
    * the whole run has one (RUNNER-2).
@@ -43,6 +43,7 @@ export interface FileResult {
 }
 
 const outputBytesMax = 256 * 1024
+const cpuCheckEveryMs = 1_000
 /** With every core busy, these flags save about a tenth of a test's CPU time. */
 export const thriftyFlags = [
   '--min-semi-space-size=32',
@@ -61,7 +62,7 @@ export async function runTestProcess(what: TestProcess): Promise<ProcessResult> 
   const startedAt = performance.now()
   try {
     const env = { ...(what.hidesHost ? buildQuickEnvironment(folder) : process.env), ...what.env }
-    const ended = await runProcess(nodeArguments(what, reportFile), env, what.msMax)
+    const ended = await runProcess(nodeArguments(what, reportFile), env, what)
     const ms = performance.now() - startedAt
     const reports = splitReportByFile(what.paths, readReport(reportFile))
     const weightSum = reports.reduce((sum, { weight }) => sum + weight, 0)
@@ -125,15 +126,15 @@ function nodeArguments(
 interface Ended {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
-  /** The time limit, if the process was killed for exceeding it. */
-  readonly overMs: number | undefined
+  /** Says which limit the process has exceeded, if it was killed for that. */
+  readonly excess: string | undefined
   readonly output: string
 }
 
 function runProcess(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
-  msMax: number,
+  { msMax, cpuMsMax = Infinity }: TimeLimits,
 ): Promise<Ended> {
   return new Promise((resolve, reject) => {
     // `detached` puts the test and its descendants in one process group, so that they can be killed
@@ -151,19 +152,27 @@ function runProcess(
     }
     child.stdout.on('data', keep)
     child.stderr.on('data', keep)
-    let overMs: number | undefined
-    const limit = setTimeout(() => {
-      overMs = msMax
+    let excess: string | undefined
+    const endFor = (reason: string): void => {
+      excess ??= reason
       killGroup(child)
       // A descendant in a group of its own may still hold the pipes.
       for (const pipe of [child.stdout, child.stderr]) pipe.destroy()
+    }
+    const limit = setTimeout(() => {
+      endFor(`took longer than ${msMax / 1000} s: a test hangs, or leaves a handle open`)
     }, msMax)
+    const cpuCheck = setInterval(() => {
+      const usedMs = readCpuTime(child.pid ?? 0)?.ownMs ?? 0
+      if (usedMs > cpuMsMax) endFor(`used more than ${cpuMsMax / 1000} s of CPU: a test may loop`)
+    }, cpuCheckEveryMs).unref()
     child.once('error', reject)
     child.once('exit', () => killGroup(child)) // Kill any processes that the test left behind.
     child.once('close', (code, signal) => {
       clearTimeout(limit)
+      clearInterval(cpuCheck)
       running.delete(child)
-      resolve({ code, signal, overMs, output })
+      resolve({ code, signal, excess, output })
     })
   })
 }
@@ -214,12 +223,10 @@ function splitReportByFile(paths: readonly string[], facts: readonly ReportLine[
 }
 
 function describeExitProblem(
-  { overMs, signal, code }: Ended,
+  { excess, signal, code }: Ended,
   hasFailure: boolean,
 ): string | undefined {
-  if (overMs !== undefined) {
-    return `took longer than ${overMs / 1000} s: a test hangs, or leaves a handle open`
-  }
+  if (excess !== undefined) return excess
   if (signal !== null) return `was ended by ${signal}`
   if (code !== 0 && !hasFailure) return `ended with exit code ${code}, though no test failed`
   return undefined

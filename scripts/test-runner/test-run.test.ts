@@ -11,6 +11,7 @@ import { describeFile } from './catalog.ts'
 import { groupIntoJobs } from './jobs.ts'
 import { formatSummary } from './summary.ts'
 import { type RunOptions, TestRun } from './test-run.ts'
+import { chooseTimeLimits } from './time-limits.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schedd-runner-'))
 after(() => rmSync(folder, { recursive: true }))
@@ -39,6 +40,25 @@ test('a failed part is repeated with its seed', async () => {
   const body = "if (process.env.PART + process.env.SEED === '2/27') throw new Error('no')"
   const summary = await summaryAfter(body, { env: { SEED: '7' } }, '// Run: 2 parts\n')
   assert.deepEqual(summary.match(/again: .*/g), ['again: SEED=7 PART=2/2 npm test -- FILE'])
+})
+
+test('only a test of real servers has no limit on its CPU time (RUNNER-5)', () => {
+  const job = { isShort: false, seconds: 300 }
+  const ofServers = chooseTimeLimits({ ...job, startsServers: true })
+  const ofSimulation = chooseTimeLimits({ ...job, startsServers: false })
+  assert.equal(ofServers.cpuMsMax, undefined)
+  assert.equal(ofSimulation.cpuMsMax, ofServers.msMax)
+  assert.equal(ofSimulation.msMax, 4 * ofServers.msMax)
+})
+
+test('a process that ends early names the last test that it has reported', async () => {
+  const body = "process.on('exit', () => { process.exitCode = 9 })"
+  assert.match(await summaryAfter(body, {}), /exit code 9.*\n.*last test that it reported was "a"/)
+})
+
+test('the summary lists a known fault whose symptom was seen', async () => {
+  const summary = await summaryAfter("return t.test('known fault: it is slow', () => {})", {})
+  assert.match(summary, /^known fault in FILE: it is slow$[^]*^passed/m)
 })
 
 test('tests are told not to download', async () => {

@@ -4,10 +4,12 @@
 
 import { relative } from 'node:path'
 import { formatSeconds, formatStepLine, root, type Step } from '../steps.ts'
+import { isClusterTest } from './catalog.ts'
 import { sumSeconds, type TestJob } from './jobs.ts'
 import { type Job, runJobs } from './pool.ts'
 import type { ReportLine } from './reporter.ts'
 import { count, type FileResult, hasPassed, runTestProcess } from './test-process.ts'
+import { chooseTimeLimits } from './time-limits.ts'
 
 export interface RunOptions {
   /**
@@ -29,8 +31,6 @@ export interface Failure {
   /** The error output. */
   readonly details: string
 }
-
-const minute = 60_000
 
 export class TestRun {
   readonly results: FileResult[] = []
@@ -81,9 +81,11 @@ export class TestRun {
       paths,
       env: mayFetch ? env : { ...env, SCHEDD_FETCH: '0' },
       hidesHost: isQuick,
-      // On a new machine, a slow test may first have to wait for a download or a compiler.
-      testMsMax: (isShort ? 3 : 9) * minute,
-      msMax: Math.max((isShort ? 4 : 12) * minute, 3 * job.seconds * 1_000),
+      ...chooseTimeLimits({
+        isShort,
+        startsServers: paths.some(isClusterTest),
+        seconds: job.seconds,
+      }),
       namePattern,
     })
     const files = requiresTools ? ended.files.map(withToolsRequired) : ended.files
@@ -140,7 +142,14 @@ function formatDetails({ path, facts, problem }: FileResult, isVerbose = false):
     if (fact.kind !== 'fail') return []
     return [`\n     ✗ ${fact.name}  (${relative(root, fact.at)})\n${indent(fact.error)}\n`]
   }
-  return [...(problem === undefined ? [] : [`     ${path} ${problem}`]), ...facts.flatMap(textOf)]
+  const ofFile = problem === undefined ? [] : [`     ${path} ${problem}`, ...nameLastTest(facts)]
+  return [...ofFile, ...facts.flatMap(textOf)]
+}
+
+/** A process that was ended cannot say which test was running, but the one before it is a clue. */
+function nameLastTest(facts: readonly ReportLine[]): string[] {
+  const last = facts.findLast((fact) => fact.kind === 'pass' || fact.kind === 'fail')
+  return last === undefined ? [] : [`     The last test that it reported was "${last.name}".`]
 }
 
 function formatRerunCommand(

@@ -1,5 +1,5 @@
 // Runs `npm run chaos` for each chain of faults. If one fails, its output says what was violated,
-// or why the run proved nothing. SCHEDD_TEST_KEEP=1 keeps its history and its timeline.
+// or why the run proved nothing. SCHEDD_TEST_KEEP=1 keeps its files even after a pass.
 // Run: 6 parts
 
 import assert from 'node:assert/strict'
@@ -12,6 +12,7 @@ import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { firstSeed } from '#seeds'
 import { thriftyFlags } from '../../scripts/test-runner/test-process.ts'
+import { keepLogFilesIfFailed } from '../rig/node-logs.ts'
 import { chains } from './scenarios.ts'
 
 const main = join(import.meta.dirname, 'main.ts')
@@ -28,6 +29,7 @@ for (const { name, about, seconds } of chains.filter((_, at) => at % partCount =
   test(`no guarantee breaks while ${about} (${args.join(' ')})`, { timeout }, async (t) => {
     const out = mkdtempSync(join(tmpdir(), 'schedd-chaos-'))
     t.after(() => {
+      keepLogFilesIfFailed(t, out)
       if (process.env['SCHEDD_TEST_KEEP'] !== '1') rmSync(out, { recursive: true, force: true })
     })
     const child = spawn(process.execPath, [...thriftyFlags, main, ...args, '--out', out], {

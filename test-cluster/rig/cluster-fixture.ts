@@ -6,6 +6,7 @@ import type { TestContext } from 'node:test'
 import { SchedulerClient, type SchedulerClientOptions } from '#sdk'
 import { type ClusterOptions, ProcessCluster } from '#cli/local-cluster'
 import { type Receiver, type ReceiverOptions, startReceiver } from '../receiver/receiver.ts'
+import { hasPassed, keepLogsIfFailed } from './node-logs.ts'
 
 /** With `SCHEDD_TEST_KEEP=1`, the files of a failed test are kept. */
 const keepFiles = process.env['SCHEDD_TEST_KEEP'] === '1'
@@ -41,7 +42,7 @@ export async function clusterFor(
   const cluster = await ProcessCluster.create(options)
   t.after(async () => {
     const keeps = keepFiles && !hasPassed(t)
-    showLogsIfFailed(t, cluster)
+    keepLogsIfFailed(t, cluster.processes)
     for (const process of cluster.processes) process.signal('SIGCONT')
     // Simply kill the nodes. Graceful shutdown has its own test.
     await cluster.killAll()
@@ -49,17 +50,6 @@ export async function clusterFor(
   })
   return cluster
 }
-
-export function showLogsIfFailed(t: TestContext, cluster: ProcessCluster): void {
-  if (hasPassed(t)) return
-  for (const process of cluster.processes) {
-    // Our test runner prints only diagnostics that start with "note:".
-    t.diagnostic(`note: last lines of node ${process.id}:\n${process.lastLines()}`)
-  }
-}
-
-/** The type declarations of node:test omit `passed`. */
-const hasPassed = (t: TestContext): boolean => (t as { readonly passed?: boolean }).passed === true
 
 export function clientFor(
   t: TestContext,

@@ -5,12 +5,14 @@ import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import { NodeProcess } from '#cli/local-cluster'
 import { loadConfig, setupTools } from '#engine'
 import { SchedulerClient } from '#sdk'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { eventually } from './cluster-fixture.ts'
+import { keepLogsIfFailed } from './node-logs.ts'
 import { freePortRange } from './port-range.ts'
 import { runSchedctl } from './reused-schedctl.ts'
 
@@ -24,7 +26,7 @@ const portCount = 31
  * nodes get the environment `variables`.
  */
 export async function machineFor(
-  t: { after(cleanUp: () => Promise<void>): void },
+  t: TestContext | { after(cleanUp: () => Promise<void>): void },
   name: string,
   firstProgram = checkout,
   variables: Readonly<Record<string, string>> = {},
@@ -35,6 +37,8 @@ export async function machineFor(
   const [port = 0] = await freePortRange(portCount)
   const processes: NodeProcess[] = []
   t.after(async () => {
+    // The script that records a release's data is no test.
+    if ('diagnostic' in t) keepLogsIfFailed(t, processes)
     await Promise.all(processes.map((each) => each.kill()))
     fs.rmSync(root, { recursive: true })
   })
