@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { type CallSample, judge, type Observations } from './judge.ts'
+import { type CallSample, decideOutcome, judge, type Observations } from './judge.ts'
+import { rows } from './rows.ts'
 
 const before: CallSample = { kind: 'get', beganMs: 0, tookMs: 10 }
 const after: CallSample = { ...before, beganMs: 40_000 }
@@ -32,3 +33,15 @@ for (const [words, change] of Object.entries(broken)) {
   test(`the judge reports "${words}"`, () =>
     assert.match(judge({ ...kept, ...change }).violations.join(), new RegExp(words)))
 }
+
+test('the stated limit of a throttled CPU excuses slower calls, and nothing else', () => {
+  const { statedLimit } = rows.find(({ name }) => name === 'cpu') ?? assert.fail()
+  const slower = judge({ ...kept, ...broken['take 71 ms'] }).violations
+  assert.equal(decideOutcome([], statedLimit), 'passed')
+  assert.equal(decideOutcome(slower, undefined), 'FAILED')
+  for (const [words, change] of Object.entries(broken)) {
+    const violations = [...slower, ...judge({ ...kept, ...change }).violations]
+    const expected = words.startsWith('take') ? 'stated limit' : 'FAILED'
+    assert.equal(decideOutcome(violations, statedLimit), expected, words)
+  }
+})

@@ -85,6 +85,15 @@ export function judge({ faultMs, due, starts, calls, overrunCount }: Observation
   }
 }
 
+/** A run is within a stated limit only if that limit covers every violation. */
+export function decideOutcome(
+  violations: readonly string[],
+  statedLimit: RegExp | undefined,
+): 'passed' | 'stated limit' | 'FAILED' {
+  if (violations.length === 0) return 'passed'
+  return violations.every((text) => statedLimit?.test(text) === true) ? 'stated limit' : 'FAILED'
+}
+
 function isBad({ error, tookMs }: CallSample): boolean {
   return error !== undefined || tookMs >= stalledMs
 }

@@ -13,6 +13,7 @@ import { bundleProgram } from '../../scripts/test-runner/program-bundle.ts'
 import { build, ipProgram, ownNamespaces, ownSession } from '../chaos/programs.ts'
 import { lastRelease, unpackReleased } from '../released/released-program.ts'
 import { MissingTool } from '../servers/missing-tool.ts'
+import { decideOutcome } from './judge.ts'
 import { type Row, rows } from './rows.ts'
 import type { SiteOptions } from './site.ts'
 import { formatRow, type RowResult, tableHead } from './table.ts'
@@ -59,19 +60,22 @@ async function main(): Promise<number> {
   }
   const tools = await prepareTools()
   const lines: string[] = []
-  let passedCount = 0
+  const counts = { passed: 0, 'stated limit': 0, FAILED: 0 }
   const work = async (run: Run): Promise<void> => {
     const result = await runRow(run, tools)
-    if (result?.violations.length === 0) passedCount += 1
-    const line = formatRow(run.row.title, run.nodes, result)
+    counts[result ? decideOutcome(result.violations, run.row.statedLimit) : 'FAILED'] += 1
+    const line = formatRow(run.row, run.nodes, result)
     lines[runs.indexOf(run)] = line
     console.log(line)
   }
   console.log(tableHead)
   for (const batch of formBatches(runs, Number(values.jobs))) await Promise.all(batch.map(work))
   writeFileSync(join(out, 'table.md'), `${[tableHead, ...lines].join('\n')}\n`)
-  console.log(`\n${passedCount} of ${runs.length} passed. The table and the logs are in ${out}.`)
-  return passedCount === runs.length ? 0 : 1
+  console.log(
+    `\n${counts.passed} of ${runs.length} passed, and ${counts['stated limit']} met a stated limit. ` +
+      `The table and the logs are in ${out}.`,
+  )
+  return counts.FAILED === 0 ? 0 : 1
 }
 
 /**

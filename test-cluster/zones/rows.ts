@@ -24,6 +24,11 @@ export interface Row {
   readonly isUnseen?: boolean
   /** If true, the row saturates the machine, so no other runs beside it. */
   readonly isHeavy?: boolean
+  /**
+   * Matches the violations that the manual states as a limit. They depend on the machine's speed, so
+   * the row may pass or show them.
+   */
+  readonly statedLimit?: RegExp
   readonly inflict: (victim: Victim) => void | Promise<void>
   /** Makes further checks at the end. */
   readonly listViolations?: (site: Site) => string[]
@@ -113,7 +118,12 @@ export const rows: readonly Row[] = [
     inflict: ({ site, sick }) => site.machineOf(sick).setDisk({ isStalled: true }),
   },
   { name: 'full', title: 'disk nearly full', inflict: fillDisk },
-  { name: 'cpu', title: 'CPU at 10 %', inflict: throttleCpu },
+  {
+    name: 'cpu',
+    title: 'CPU at 10 %',
+    statedLimit: /^(calls take \d+ ms instead of \d+|no problem names the node)$/,
+    inflict: throttleCpu,
+  },
   {
     name: 'files',
     title: 'no file descriptors',

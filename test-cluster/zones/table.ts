@@ -1,6 +1,7 @@
 // Formats the results of `npm run zones` as a Markdown table.
 
-import type { Verdict } from './judge.ts'
+import { decideOutcome, type Verdict } from './judge.ts'
+import type { Row } from './rows.ts'
 
 export interface RowResult extends Verdict {
   readonly sick: number
@@ -25,13 +26,15 @@ const columns = [
 export const tableHead = `| ${columns.join(' | ')} |\n|${'---|'.repeat(columns.length)}`
 
 /** `result` is undefined if the run broke off. */
-export function formatRow(title: string, nodes: number, result: RowResult | undefined): string {
+export function formatRow(row: Row, nodes: number, result: RowResult | undefined): string {
+  const { title, statedLimit } = row
   if (result === undefined) return `| ${title} | ${nodes} | FAILED: the run broke off |`
   const { violations, callMs, problems } = result
+  const outcome = decideOutcome(violations, statedLimit)
   const cells = [
     title,
     nodes,
-    violations.length === 0 ? 'passed' : `FAILED: ${violations.join('; ')}`,
+    outcome === 'passed' ? outcome : `${outcome}: ${violations.join('; ')}`,
     result.taskCount,
     result.repeatedCount,
     formatSeconds(result.lateMsMax),
