@@ -5,6 +5,7 @@
 //   --by <detector>  A test file, or `simulation`, to try instead of the recorded detector.
 //   --seconds <n>    The time limit for one detector.
 //   --jobs <n>       The number of mutants to test concurrently. The default is 1.
+//   --slice <i/n>    Tests only the i-th of n equal parts, so that a long run can be divided.
 //   --write          Records each mutant's detector in noticed-by.json.
 // The exit code is 1 if a bug is not noticed.
 
@@ -26,20 +27,27 @@ async function main(): Promise<boolean> {
       by: { type: 'string' },
       seconds: { type: 'string', default: String(limitsDefault.runMsMax / 1000) },
       jobs: { type: 'string', default: '1' },
+      slice: { type: 'string', default: '1/1' },
       write: { type: 'boolean', default: false },
     },
   })
   const reach = reaches.find((word) => word === values.reach)
   const [seconds, jobs] = [Number(values.seconds), Number(values.jobs)]
   const unknown = positionals.find((word) => !mutants.some((mutant) => matchesFilter(mutant, word)))
+  const [, slice = 0, sliceCount = 0] = /^(\d+)\/(\d+)$/.exec(values.slice)?.map(Number) ?? []
+  if (!(slice >= 1 && slice <= sliceCount)) return refuse('--slice names a part, such as 2/4')
   if (reach === undefined) return refuse(`--reach is one of ${reaches.join(', ')}`)
   if (!(seconds >= 1 && jobs >= 1)) return refuse('--seconds and --jobs are numbers from 1')
   if (values.by !== undefined && !isKnown(values.by)) return refuse(`--by: no file ${values.by}`)
   if (unknown !== undefined) return refuse(`no mutant has the id, rule or path ${unknown}`)
 
-  const chosen = mutants.filter((mutant) => {
+  const matching = mutants.filter((mutant) => {
     return positionals.length === 0 || positionals.some((word) => matchesFilter(mutant, word))
   })
+  // Neighbours in the bank often share a detector, whose control run is then needed only once.
+  const chosen = matching.filter(
+    (_, at) => Math.floor((at * sliceCount) / matching.length) === slice - 1,
+  )
   const trials = new Trials({ ...limitsDefault, runMsMax: seconds * 1000 })
   const known = readRecord()
   const queue = [...chosen]

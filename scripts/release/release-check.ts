@@ -1,0 +1,122 @@
+// Runs the parts of a release's check in a checkout, and remembers the last result of each.
+//   RELEASE-1. A result names the commit that was tested. If the checkout differed from that commit
+//       before or after a part, nothing is recorded.
+//   RELEASE-2. A pass counts only on the current commit, unless the caller accepts earlier ones.
+
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  createWriteStream,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { formatCommand, type Part } from './check-parts.ts'
+
+interface Result {
+  readonly commit: string
+  readonly command: string
+  readonly hasPassed: boolean
+  readonly minutes: number
+}
+
+export class CheckRefusal extends Error {}
+
+export class ReleaseCheck {
+  /** This folder has the results, and the output of each part. */
+  readonly folder: string
+  readonly #checkout: string
+  readonly #commit: string
+  readonly #acceptedCommits: ReadonlySet<string>
+  readonly #resultsFile: string
+
+  /** With `since`, a pass also counts on that commit, and on those between it and the current one. */
+  constructor(checkout: string, since = 'HEAD') {
+    this.#checkout = checkout
+    this.folder = join(checkout, '.schedd', 'release-check')
+    this.#resultsFile = join(this.folder, 'results.json')
+    this.#commit = this.#git('rev-parse', 'HEAD')
+    this.#acceptedCommits = new Set(this.#listCommitsSince(since))
+  }
+
+  hasPassed(part: Part): boolean {
+    const result = this.#readResults()[part.name]
+    return result?.hasPassed === true && this.#acceptedCommits.has(result.commit)
+  }
+
+  /** Runs the part, and gives its output to `print` as well as to its log. */
+  async run(part: Part, print: (chunk: Buffer) => void): Promise<void> {
+    this.#requireUnchangedCheckout()
+    mkdirSync(this.folder, { recursive: true })
+    const startedAt = performance.now()
+    const log = createWriteStream(join(this.folder, `${part.name}.log`))
+    const [program, ...words] = part.command
+    const child = spawn(program, words, {
+      cwd: this.#checkout,
+      env: { ...process.env, ...part.env },
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
+    for (const output of [child.stdout, child.stderr]) {
+      output.on('data', print).pipe(log, { end: false })
+    }
+    const [code] = (await once(child, 'close')) as [number | null]
+    await once(log.end(), 'close')
+    this.#requireUnchangedCheckout()
+    const minutes = Math.round((performance.now() - startedAt) / 60_000)
+    const command = formatCommand(part)
+    this.#record(part, { commit: this.#commit, command, hasPassed: code === 0, minutes })
+  }
+
+  /** Returns one line that says how the part last ended, and on which commit. */
+  describe(part: Part): string {
+    const result = this.#readResults()[part.name]
+    const name = part.name.padEnd(14)
+    if (result === undefined) return `${name}not run`
+    const { commit, minutes, command } = result
+    const verdict = this.hasPassed(part) ? 'passed' : result.hasPassed ? 'outdated' : 'FAILED'
+    const time = `${minutes} min`.padStart(8)
+    return `${name}${verdict.padEnd(9)}${commit.slice(0, 9)}${time}  ${command}`
+  }
+
+  #listCommitsSince(since: string): string[] {
+    let first: string
+    try {
+      first = this.#git('rev-parse', '--verify', '--end-of-options', `${since}^{commit}`)
+      this.#git('merge-base', '--is-ancestor', first, 'HEAD')
+    } catch {
+      throw new CheckRefusal(`--since must name an ancestor of the current commit, not "${since}".`)
+    }
+    return [first, ...this.#git('rev-list', '--ancestry-path', `${first}..HEAD`).split('\n')]
+  }
+
+  #requireUnchangedCheckout(): void {
+    const changes = this.#git('status', '--short')
+    if (changes !== '') throw new CheckRefusal(`Commit or remove these changes first:\n${changes}`)
+    if (this.#git('rev-parse', 'HEAD') !== this.#commit) {
+      throw new CheckRefusal('The current commit has changed during the check. Run it again.')
+    }
+  }
+
+  #readResults(): Record<string, Result> {
+    if (!existsSync(this.#resultsFile)) return {}
+    return JSON.parse(readFileSync(this.#resultsFile, 'utf8')) as Record<string, Result>
+  }
+
+  #record(part: Part, result: Result): void {
+    const results = { ...this.#readResults(), [part.name]: result }
+    // An interruption must not leave half a file.
+    writeFileSync(`${this.#resultsFile}.tmp`, `${JSON.stringify(results, undefined, 2)}\n`)
+    renameSync(`${this.#resultsFile}.tmp`, this.#resultsFile)
+  }
+
+  #git(...words: string[]): string {
+    return execFileSync('git', words, {
+      cwd: this.#checkout,
+      encoding: 'utf8',
+      stdio: 'pipe',
+    }).trimEnd()
+  }
+}
