@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
 import { application, job } from '#sdk'
 import { startRecordingCluster } from './testing/recorded-cluster.ts'
 
@@ -12,9 +13,7 @@ test('known fault: a step that takes real time is listed before an earlier one',
   const order = job('order', {
     async run(_: void, { step }): Promise<void> {
       await step.call('first', charge.with())
-      await step.run('second', () => {
-        for (const untilMs = performance.now() + 5; performance.now() < untilMs; );
-      })
+      await step.run('second', () => delay(10))
     },
   })
   const { schedd, client, clock } = await startRecordingCluster(t)

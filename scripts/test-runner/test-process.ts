@@ -162,15 +162,16 @@ function runProcess(
     const limit = setTimeout(() => {
       endFor(`took longer than ${msMax / 1000} s: a test hangs, or leaves a handle open`)
     }, msMax)
-    const cpuCheck = setInterval(() => {
+    const cpuCheck = setTimeout(() => {
       const usedMs = readCpuTime(child.pid ?? 0)?.ownMs ?? 0
       if (usedMs > cpuMsMax) endFor(`used more than ${cpuMsMax / 1000} s of CPU: a test may loop`)
+      else cpuCheck.refresh()
     }, cpuCheckEveryMs).unref()
     child.once('error', reject)
     child.once('exit', () => killGroup(child)) // Kill any processes that the test left behind.
     child.once('close', (code, signal) => {
       clearTimeout(limit)
-      clearInterval(cpuCheck)
+      clearTimeout(cpuCheck)
       running.delete(child)
       resolve({ code, signal, excess, output })
     })
