@@ -1,6 +1,6 @@
 // `npm run release:check` runs everything that a release must pass, and prints what has passed on
 // which commit. It leaves out what has passed already, so it continues after an interruption. The
-// exit code is 0 once all parts have passed, 1 until then, and 2 for a refusal.
+// exit code is 0 once all parts have passed, 1 until then, and 2 for a refusal or an interruption.
 
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'

@@ -72,6 +72,16 @@ test('nothing is recorded for code that is not the commit (RELEASE-1)', async (t
   assert.match(check.describe(passing), /not run/)
 })
 
+test('a signal ends the running part with its children, and records nothing', async (t) => {
+  const check = new ReleaseCheck(createCheckout(t).checkout)
+  // The child holds the output open, so the run cannot end before it does.
+  const running = check.run(shellPart('sleep 600 & echo started; wait'), () => {
+    process.kill(process.pid, 'SIGTERM')
+  })
+  await assert.rejects(running, /was interrupted/)
+  assert.match(check.describe(passing), /not run/)
+})
+
 test('the command lists all parts, and each names a script that exists', () => {
   const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const main = join(import.meta.dirname, 'check-main.ts')

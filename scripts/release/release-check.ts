@@ -23,6 +23,8 @@ interface Result {
   readonly minutes: number
 }
 
+const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
 export class CheckRefusal extends Error {}
 
 export class ReleaseCheck {
@@ -58,12 +60,22 @@ export class ReleaseCheck {
       cwd: this.#checkout,
       env: { ...process.env, ...part.env },
       stdio: ['ignore', 'pipe', 'pipe'],
+      // With a process group of its own, the part can be stopped together with all that it starts.
+      detached: true,
     })
+    let isInterrupted = false
+    const interrupt = (signal: NodeJS.Signals): void => {
+      isInterrupted = true
+      signalGroup(child.pid, signal)
+    }
+    for (const signal of stopSignals) process.on(signal, interrupt)
     for (const output of [child.stdout, child.stderr]) {
       output.on('data', print).pipe(log, { end: false })
     }
     const [code] = (await once(child, 'close')) as [number | null]
+    for (const signal of stopSignals) process.off(signal, interrupt)
     await once(log.end(), 'close')
+    if (isInterrupted) throw new CheckRefusal(`The part ${part.name} was interrupted.`)
     this.#requireUnchangedCheckout()
     const minutes = Math.round((performance.now() - startedAt) / 60_000)
     const command = formatCommand(part)
@@ -118,5 +130,13 @@ export class ReleaseCheck {
       encoding: 'utf8',
       stdio: 'pipe',
     }).trimEnd()
+  }
+}
+
+function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
+  try {
+    if (pid !== undefined) process.kill(-pid, signal)
+  } catch {
+    // The group has already ended.
   }
 }
