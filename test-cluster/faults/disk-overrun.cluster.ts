@@ -12,7 +12,7 @@ import { clientFor, clusterFor, within } from '../rig/cluster-fixture.ts'
 import { mountDisk } from '../rig/small-disk.ts'
 
 const diskMib = 32
-/** The batches that are under way together are larger than the disk, whatever the machine's speed. */
+/** Together, the producers have more data under way than the disk can hold. */
 const producerCount = 24
 const later = { worker: { handler: 'work' }, delayMs: 86_400_000 }
 
@@ -25,18 +25,23 @@ test('known fault: a fast producer stops a node with a small disk, which loses n
   const cluster = await clusterFor(t, { nodes: 1, directory })
   await cluster.start()
   const node = cluster.process(1)
-  const producer = clientFor(t, cluster, { deadlineMs: 60_000, retry: { attemptsMax: 1 } })
-  const payload = (): Buffer => randomBytes(200_000)
-  const acknowledged = [(await producer.createTask({ ...later, payload: payload() })).taskId]
+  const producer = clientFor(t, cluster, {
+    deadlineMs: 60_000,
+    retry: { attemptsMax: 1 },
+    batch: { inFlightMax: 100 },
+  })
+  const acknowledged: string[] = []
+  /** Returns whether the node has accepted the whole batch. */
+  const createBatch = async (): Promise<boolean> => {
+    const tasks = Array.from({ length: 10 }, () => ({ ...later, payload: randomBytes(200_000) }))
+    const accepted = (await producer.batchCreateTasks(tasks)).filter(({ error }) => !error)
+    acknowledged.push(...accepted.map(({ taskId }) => taskId))
+    return accepted.length === tasks.length
+  }
+  assert.ok(await createBatch())
 
   const produceUntilError = async (): Promise<void> => {
-    for (let hasFailed = false; !hasFailed; ) {
-      const tasks = Array.from({ length: 10 }, () => ({ ...later, payload: payload() }))
-      const results = await producer.batchCreateTasks(tasks).catch(() => [])
-      const taskIds = results.flatMap(({ task }) => task?.taskId ?? [])
-      acknowledged.push(...taskIds)
-      hasFailed = taskIds.length < tasks.length
-    }
+    while (await createBatch());
   }
   await Promise.all(Array.from({ length: producerCount }, produceUntilError))
   const fatal = await within(60_000, 'the stop of the node', node.event('fatal'))
