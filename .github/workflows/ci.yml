@@ -68,7 +68,7 @@ jobs:
       - if: matrix.suite == 'mutants'
         run: npm run mutants
       - name: Keep the logs of the failed tests' nodes
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:
           name: logs-${{ strategy.job-index }}

@@ -116,7 +116,7 @@ function judge({ asks, reads }: Run, texts: readonly string[]): void {
   for (const outcomes of reads) assert.equal(outcomes.length, 1, 'a read is answered once')
 }
 
-test('every answer comes once and is true (HOST-3)', { timeout: 120_000 }, async (t) => {
+test('every answer comes once and is true (HOST-3)', async (t) => {
   const seen = new Map<string, number>()
   for (const seed of seeds) {
     const prng = createPrng(seed)

@@ -27,7 +27,7 @@ async function ledTrio(
   return { trio, leader, follower }
 }
 
-test('a state that does not become durable fills no memory', { timeout: 60_000 }, async (t) => {
+test('a state that does not become durable fills no memory', async (t) => {
   const { trio, leader, follower } = await ledTrio(t, 3)
   for (const { machine } of trio.nodes) machine.stalled = true
   const payload = Buffer.alloc(8 << 20, 'x')
@@ -73,7 +73,7 @@ test('a state that does not become durable fills no memory', { timeout: 60_000 }
   trio.check()
 })
 
-test('a full log that a snapshot replaces is empty again', { timeout: 60_000 }, async (t) => {
+test('a full log that a snapshot replaces is empty again', async (t) => {
   const { trio, leader, follower } = await ledTrio(t, 4)
   follower.machine.stalled = true
   const payload = Buffer.alloc(16 << 20, 'y')

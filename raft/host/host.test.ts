@@ -15,7 +15,6 @@ import { group1, membership, nextTurn, until } from './testing/memory-ports.ts'
 import { PacedTrio } from './testing/paced-trio.ts'
 import { propose, read, Trio, type TrioNode } from './testing/trio.ts'
 
-const limits = { timeout: 60_000 }
 const turnsToWait = 60
 
 function startTrio(t: TestContext, seed = 1): Trio {
@@ -41,7 +40,7 @@ const applyEverywhere = (trio: Trio, count: number): Promise<void> =>
     return trio.nodes.every(({ machine }) => machine.texts.length >= count)
   })
 
-test('proposals are applied everywhere, in one order', limits, async (t) => {
+test('proposals are applied everywhere, in one order', async (t) => {
   const trio = startTrio(t)
   const leader = await trio.waitForLeader()
   const outcomes = await Promise.all(['a', 'b', 'c'].map((text) => propose(leader, text)))
@@ -54,29 +53,25 @@ test('proposals are applied everywhere, in one order', limits, async (t) => {
   trio.check()
 })
 
-test(
-  'nothing that promises durability leaves before its write returned (HOST-1)',
-  limits,
-  async (t) => {
-    for (const seed of listSeeds(6)) {
-      const prng = createPrng(seed)
-      const trio = startTrio(t, seed)
-      for (const { disk } of trio.nodes) disk.turns = () => prng.range(0, 12)
-      for (let i = 0; i < 40; i += 1) {
-        const node = trio.node(prng.range(1, 4))
-        node.handle.propose(Buffer.from(`${i}`), 1e12, () => {})
-        if (prng.chance({ numerator: 1, denominator: 8 })) node.handle.campaign()
-        for (let turns = prng.range(0, 5); turns > 0; turns -= 1) await nextTurn()
-      }
-      await applied(trio, 'last')
-      trio.check()
-      assert.ok(trio.network.countSent('AppendEntriesReply') > 0, 'something was judged')
-      await trio.stop()
+test('nothing that promises durability leaves before its write returned (HOST-1)', async (t) => {
+  for (const seed of listSeeds(6)) {
+    const prng = createPrng(seed)
+    const trio = startTrio(t, seed)
+    for (const { disk } of trio.nodes) disk.turns = () => prng.range(0, 12)
+    for (let i = 0; i < 40; i += 1) {
+      const node = trio.node(prng.range(1, 4))
+      node.handle.propose(Buffer.from(`${i}`), 1e12, () => {})
+      if (prng.chance({ numerator: 1, denominator: 8 })) node.handle.campaign()
+      for (let turns = prng.range(0, 5); turns > 0; turns -= 1) await nextTurn()
     }
-  },
-)
+    await applied(trio, 'last')
+    trio.check()
+    assert.ok(trio.network.countSent('AppendEntriesReply') > 0, 'something was judged')
+    await trio.stop()
+  }
+})
 
-test('followers acknowledge only what is on their disks (HOST-1)', limits, async (t) => {
+test('followers acknowledge only what is on their disks (HOST-1)', async (t) => {
   const trio = startTrio(t)
   const leader = await trio.waitForLeader()
   await applied(trio, 'first')
@@ -97,7 +92,7 @@ test('followers acknowledge only what is on their disks (HOST-1)', limits, async
   trio.check()
 })
 
-test("a leader's own disk counts like any other (HOST-1)", limits, async (t) => {
+test("a leader's own disk counts like any other (HOST-1)", async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   leader.disk.hold()
@@ -114,7 +109,7 @@ test("a leader's own disk counts like any other (HOST-1)", limits, async (t) => 
   trio.check()
 })
 
-test('what comes during a write shares the next one (HOST-2)', limits, async (t) => {
+test('what comes during a write shares the next one (HOST-2)', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   leader.disk.hold()
@@ -133,7 +128,7 @@ test('what comes during a write shares the next one (HOST-2)', limits, async (t)
   trio.check()
 })
 
-test('what is proposed in front of a round does not wait for the next one', limits, async (t) => {
+test('what is proposed in front of a round does not wait for the next one', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   await until(() => leader.core.applied === leader.core.lastIndex)
@@ -168,7 +163,7 @@ test('a callback that queues itself again runs again, though no time passes', as
   assert.equal(calls, 3)
 })
 
-test('a callback queued on a stopped host still runs', limits, async (t) => {
+test('a callback queued on a stopped host still runs', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   const called = new Promise<void>((resolve) => leader.handle.beforeRound(resolve))
@@ -179,7 +174,7 @@ test('a callback queued on a stopped host still runs', limits, async (t) => {
   assert.equal((await propose(leader, 'late')).type, 'refused')
 })
 
-test('a failed write ends the node: nothing is answered as done', limits, async (t) => {
+test('a failed write ends the node: nothing is answered as done', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   const failure = new Error('the disk is gone')
@@ -196,7 +191,7 @@ test('a failed write ends the node: nothing is answered as done', limits, async 
   assert.deepEqual(leader.fatal, [failure], 'told once')
 })
 
-test('followers refuse proposals and name the leader', limits, async (t) => {
+test('followers refuse proposals and name the leader', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   const follower = trio.nodes.find(({ id }) => id !== leader.id) as TrioNode
@@ -208,7 +203,7 @@ test('followers refuse proposals and name the leader', limits, async (t) => {
   })
 })
 
-test('a read sees what was acknowledged before it, on any node', limits, async (t) => {
+test('a read sees what was acknowledged before it, on any node', async (t) => {
   const trio = startTrio(t)
   for (let i = 1; i <= 20; i += 1) {
     const leader = await applied(trio, `${i}`)
@@ -221,7 +216,7 @@ test('a read sees what was acknowledged before it, on any node', limits, async (
   trio.check()
 })
 
-test('a deadline that passes leaves the outcome unknown, not wrong', limits, async (t) => {
+test('a deadline that passes leaves the outcome unknown, not wrong', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   for (const { disk } of trio.nodes) disk.hold()
@@ -236,7 +231,7 @@ test('a deadline that passes leaves the outcome unknown, not wrong', limits, asy
   trio.check()
 })
 
-test('a stop answers everything that waits (HOST-3)', limits, async (t) => {
+test('a stop answers everything that waits (HOST-3)', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   for (const { disk } of trio.nodes) disk.hold()
@@ -252,7 +247,7 @@ test('a stop answers everything that waits (HOST-3)', limits, async (t) => {
   for (const outcome of await Promise.all(reads)) assert.ok(outcome.type.length > 0)
 })
 
-test('full queues refuse and drop by name, they do not grow', limits, async (t) => {
+test('full queues refuse and drop by name, they do not grow', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   const outcomes: ProposalOutcome[] = []
@@ -275,7 +270,7 @@ test('full queues refuse and drop by name, they do not grow', limits, async (t) 
   trio.check()
 })
 
-test('a machine that loads records holds its own apply back, nothing else', limits, async (t) => {
+test('a machine that loads records holds its own apply back, nothing else', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   leader.machine.stalled = true
@@ -313,7 +308,7 @@ async function leaveFollowerBehind(trio: ReturnType<typeof startTrio>) {
   return { leader, lagging, now }
 }
 
-test('a lagging follower gets a snapshot, and continues from it', limits, async (t) => {
+test('a lagging follower gets a snapshot, and continues from it', async (t) => {
   const trio = startTrio(t)
   const { leader, lagging } = await leaveFollowerBehind(trio)
   assert.deepEqual(lagging.machine.texts, ['first'])
@@ -330,88 +325,76 @@ test('a lagging follower gets a snapshot, and continues from it', limits, async 
   trio.check()
 })
 
-test(
-  'the log in memory is kept as far as the state is not durable (PITFALL-24)',
-  limits,
-  async (t) => {
-    const trio = startTrio(t)
-    const leader = await applied(trio, 'first')
-    await applyEverywhere(trio, 1)
-    const early = defined(leader.handle.appliedMeta(), 'nothing is installed')
-    // Write more than the leader retains for a lagging follower.
-    const big = 'x'.repeat(retainedBytesMax / 16)
-    for (let i = 0; i < 20; i += 1) await applied(trio, `${i} ${big}`)
-    await until(() => leader.core.applied === leader.core.lastIndex)
-    leader.handle.flushed(early)
-    assert.ok(leader.core.firstIndex <= early.index + 1, `it begins at ${leader.core.firstIndex}`)
-    leader.handle.flushed(defined(leader.handle.appliedMeta(), 'nothing is installed'))
-    assert.ok(leader.core.firstIndex > early.index + 1, 'and no further')
-    trio.check()
-  },
-)
+test('the log in memory is kept as far as the state is not durable (PITFALL-24)', async (t) => {
+  const trio = startTrio(t)
+  const leader = await applied(trio, 'first')
+  await applyEverywhere(trio, 1)
+  const early = defined(leader.handle.appliedMeta(), 'nothing is installed')
+  // Write more than the leader retains for a lagging follower.
+  const big = 'x'.repeat(retainedBytesMax / 16)
+  for (let i = 0; i < 20; i += 1) await applied(trio, `${i} ${big}`)
+  await until(() => leader.core.applied === leader.core.lastIndex)
+  leader.handle.flushed(early)
+  assert.ok(leader.core.firstIndex <= early.index + 1, `it begins at ${leader.core.firstIndex}`)
+  leader.handle.flushed(defined(leader.handle.appliedMeta(), 'nothing is installed'))
+  assert.ok(leader.core.firstIndex > early.index + 1, 'and no further')
+  trio.check()
+})
 
-test(
-  'who was sent a snapshot does not need another one for what came meanwhile',
-  limits,
-  async (t) => {
-    const trio = startTrio(t)
-    await applied(trio, 'first')
-    await applyEverywhere(trio, 1)
-    const lagging = trio.nodes.find(({ core }) => core.role !== 'leader') as TrioNode
-    trio.network.cutOff.add(lagging.id)
-    for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${'x'.repeat(600_000)}`)
-    const leader = await trio.waitForLeader()
-    const flush = (): void => {
-      const meta = leader.handle.appliedMeta()
-      if (meta !== undefined) leader.handle.flushed(meta)
-    }
-    await until(() => {
-      flush()
-      return leader.core.firstIndex > 5
-    })
-    trio.network.holdsChunks = true
-    trio.network.cutOff.delete(lagging.id)
-    await until(() => trio.network.chunksSent > 0)
-    // Write more than the leader retains for a lagging follower.
-    const big = 'x'.repeat(retainedBytesMax / 16)
-    for (let i = 0; i < 20; i += 1) {
-      await applied(trio, `big ${i} ${big}`)
-      flush()
-    }
-    trio.network.holdsChunks = false
-    await applyEverywhere(trio, 29)
-    assert.equal(lagging.machine.installs, 1)
-    trio.check()
-  },
-)
+test('who was sent a snapshot does not need another one for what came meanwhile', async (t) => {
+  const trio = startTrio(t)
+  await applied(trio, 'first')
+  await applyEverywhere(trio, 1)
+  const lagging = trio.nodes.find(({ core }) => core.role !== 'leader') as TrioNode
+  trio.network.cutOff.add(lagging.id)
+  for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${'x'.repeat(600_000)}`)
+  const leader = await trio.waitForLeader()
+  const flush = (): void => {
+    const meta = leader.handle.appliedMeta()
+    if (meta !== undefined) leader.handle.flushed(meta)
+  }
+  await until(() => {
+    flush()
+    return leader.core.firstIndex > 5
+  })
+  trio.network.holdsChunks = true
+  trio.network.cutOff.delete(lagging.id)
+  await until(() => trio.network.chunksSent > 0)
+  // Write more than the leader retains for a lagging follower.
+  const big = 'x'.repeat(retainedBytesMax / 16)
+  for (let i = 0; i < 20; i += 1) {
+    await applied(trio, `big ${i} ${big}`)
+    flush()
+  }
+  trio.network.holdsChunks = false
+  await applyEverywhere(trio, 29)
+  assert.equal(lagging.machine.installs, 1)
+  trio.check()
+})
 
-test(
-  'what a snapshot overtook is answered: nobody knows what became of it (HOST-3)',
-  limits,
-  async (t) => {
-    const trio = startTrio(t)
-    const old = await applied(trio, 'first')
-    await applyEverywhere(trio, 1)
-    trio.network.cutOff.add(old.id)
-    const outcomes = ['a', 'b'].map((text) => propose(old, text))
-    const big = 'x'.repeat(600_000)
-    for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${big}`)
-    const now = await trio.waitForLeader()
-    await until(() => {
-      const meta = now.handle.appliedMeta()
-      if (meta !== undefined) now.handle.flushed(meta)
-      return now.core.firstIndex > 5
-    })
-    trio.network.cutOff.delete(old.id)
-    // The snapshot alone must answer these proposals, without a deadline or a later entry.
-    for (const outcome of await Promise.all(outcomes)) assert.equal(outcome.type, 'unknown')
-    assert.ok(old.machine.installs >= 1)
-    assert.deepEqual(old.machine.texts, now.machine.texts)
-    trio.check()
-  },
-)
+test('what a snapshot overtook is answered: nobody knows what became of it (HOST-3)', async (t) => {
+  const trio = startTrio(t)
+  const old = await applied(trio, 'first')
+  await applyEverywhere(trio, 1)
+  trio.network.cutOff.add(old.id)
+  const outcomes = ['a', 'b'].map((text) => propose(old, text))
+  const big = 'x'.repeat(600_000)
+  for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${big}`)
+  const now = await trio.waitForLeader()
+  await until(() => {
+    const meta = now.handle.appliedMeta()
+    if (meta !== undefined) now.handle.flushed(meta)
+    return now.core.firstIndex > 5
+  })
+  trio.network.cutOff.delete(old.id)
+  // The snapshot alone must answer these proposals, without a deadline or a later entry.
+  for (const outcome of await Promise.all(outcomes)) assert.equal(outcome.type, 'unknown')
+  assert.ok(old.machine.installs >= 1)
+  assert.deepEqual(old.machine.texts, now.machine.texts)
+  trio.check()
+})
 
-test('an interrupted snapshot resumes instead of restarting (HOST-9)', limits, async (t) => {
+test('an interrupted snapshot resumes instead of restarting (HOST-9)', async (t) => {
   const trio = startTrio(t)
   const { lagging, now } = await leaveFollowerBehind(trio)
   trio.network.breaksAtChunk = trio.network.chunksSent + 5
@@ -430,40 +413,36 @@ test('an interrupted snapshot resumes instead of restarting (HOST-9)', limits, a
   trio.check()
 })
 
-test(
-  'a snapshot of a leader that is deposed is refused, and asked for in vain',
-  limits,
-  async (t) => {
-    const trio = startTrio(t)
-    const leader = await applied(trio, 'first')
-    await applyEverywhere(trio, 1)
-    const follower = trio.nodes.find(({ id }) => id !== leader.id) as TrioNode
-    const { core } = follower
-    const meta = { index: (core.lastIndex + 5) as never, term: core.term, membership }
-    const route = { group: group1, from: leader.id, to: follower.id }
-    const head = { meta, term: (core.term - 1) as never, name: 'old' }
-    async function* chunks(): AsyncGenerator<Uint8Array> {
-      yield Buffer.from('never applied')
-    }
-    const handler = trio.network.handlers.get(follower.id)
-    const answer = await handler?.onSnapshot(route, { ...head, first: 0, chunks: chunks() })
-    assert.deepEqual(answer, { staged: false, chunks: 0 })
-    assert.equal(handler?.onSnapshotAsked(route, head), 0)
-    assert.equal(follower.machine.stagedChunks('old'), 0, 'it was not even looked at')
-    // The chunks from a newer leader's interrupted stream are still stored.
-    async function* broken(): AsyncGenerator<Uint8Array> {
-      yield* chunks()
-      throw new Error('the connection broke')
-    }
-    const newer = { ...head, term: core.term, name: 'new', first: 0 }
-    const half = await handler?.onSnapshot(route, { ...newer, chunks: broken() })
-    assert.deepEqual(half, { staged: false, chunks: 1 })
-    await handler?.onSnapshot(route, { ...head, first: 0, chunks: chunks() })
-    assert.equal(follower.machine.stagedChunks('new'), 1)
-  },
-)
+test('a snapshot of a leader that is deposed is refused, and asked for in vain', async (t) => {
+  const trio = startTrio(t)
+  const leader = await applied(trio, 'first')
+  await applyEverywhere(trio, 1)
+  const follower = trio.nodes.find(({ id }) => id !== leader.id) as TrioNode
+  const { core } = follower
+  const meta = { index: (core.lastIndex + 5) as never, term: core.term, membership }
+  const route = { group: group1, from: leader.id, to: follower.id }
+  const head = { meta, term: (core.term - 1) as never, name: 'old' }
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from('never applied')
+  }
+  const handler = trio.network.handlers.get(follower.id)
+  const answer = await handler?.onSnapshot(route, { ...head, first: 0, chunks: chunks() })
+  assert.deepEqual(answer, { staged: false, chunks: 0 })
+  assert.equal(handler?.onSnapshotAsked(route, head), 0)
+  assert.equal(follower.machine.stagedChunks('old'), 0, 'it was not even looked at')
+  // The chunks from a newer leader's interrupted stream are still stored.
+  async function* broken(): AsyncGenerator<Uint8Array> {
+    yield* chunks()
+    throw new Error('the connection broke')
+  }
+  const newer = { ...head, term: core.term, name: 'new', first: 0 }
+  const half = await handler?.onSnapshot(route, { ...newer, chunks: broken() })
+  assert.deepEqual(half, { staged: false, chunks: 1 })
+  await handler?.onSnapshot(route, { ...head, first: 0, chunks: chunks() })
+  assert.equal(follower.machine.stagedChunks('new'), 1)
+})
 
-test('nothing takes the place of a snapshot that is staged and announced', limits, async (t) => {
+test('nothing takes the place of a snapshot that is staged and announced', async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   await applyEverywhere(trio, 1)
@@ -490,31 +469,27 @@ test('nothing takes the place of a snapshot that is staged and announced', limit
   await until(() => handler?.onSnapshotAsked(route, other) === 0)
 })
 
-test(
-  'a snapshot that waits for a failing write does not hold the event loop',
-  limits,
-  async (t) => {
-    const trio = startTrio(t)
-    const leader = await applied(trio, 'first')
-    await applyEverywhere(trio, 1)
-    const { id, core, disk, machine, fatal } = defined(
-      trio.nodes.find((one) => one !== leader),
-      'a follower',
-    )
-    disk.hold()
-    await applied(trio, 'second')
-    await until(() => core.lastIndex > disk.lastIndex)
-    trio.network.cutOff.add(id)
-    const meta = { index: (core.lastIndex + 5) as never, term: core.term, membership }
-    const chunks = Readable.from([Buffer.from('state')])
-    const stream = { meta, term: core.term, name: 'one', first: 0, chunks }
-    await trio.network.handlers
-      .get(id)
-      ?.onSnapshot({ group: group1, from: leader.id, to: id }, stream)
-    await until(() => core.lastIndex === meta.index)
-    disk.failure = new Error('the disk is full')
-    disk.release()
-    await until(() => fatal.length === 1)
-    assert.equal(machine.installs, 0)
-  },
-)
+test('a snapshot that waits for a failing write does not hold the event loop', async (t) => {
+  const trio = startTrio(t)
+  const leader = await applied(trio, 'first')
+  await applyEverywhere(trio, 1)
+  const { id, core, disk, machine, fatal } = defined(
+    trio.nodes.find((one) => one !== leader),
+    'a follower',
+  )
+  disk.hold()
+  await applied(trio, 'second')
+  await until(() => core.lastIndex > disk.lastIndex)
+  trio.network.cutOff.add(id)
+  const meta = { index: (core.lastIndex + 5) as never, term: core.term, membership }
+  const chunks = Readable.from([Buffer.from('state')])
+  const stream = { meta, term: core.term, name: 'one', first: 0, chunks }
+  await trio.network.handlers
+    .get(id)
+    ?.onSnapshot({ group: group1, from: leader.id, to: id }, stream)
+  await until(() => core.lastIndex === meta.index)
+  disk.failure = new Error('the disk is full')
+  disk.release()
+  await until(() => fatal.length === 1)
+  assert.equal(machine.installs, 0)
+})

@@ -97,6 +97,14 @@ describe('a test file', () => {
     assert.equal(waiting.problem, undefined)
   })
 
+  test('is ended for idling too long, but not for computing as long (RUNNER-5)', async () => {
+    const limits = { idleMsMax: 2_000 }
+    const busy = "test('a', () => { for (const end = Date.now() + 4_500; Date.now() < end; ); })"
+    const hanging = "test('a', () => new Promise(() => setInterval(() => {}, 500)))"
+    assert.equal((await run(busy, limits)).problem, undefined)
+    assert.match((await run(hanging, limits)).problem ?? '', /idle for 2 s/)
+  })
+
   test('takes with it what it started (RUNNER-1)', async () => {
     // The orphan holds our pipe: as long as it lives, the result does not come.
     const orphan = "spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], options).unref()"

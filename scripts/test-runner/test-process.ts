@@ -9,10 +9,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root } from '../steps.ts'
-import { readCpuTime } from './cpu-time.ts'
 import { buildQuickEnvironment } from './quick-environment.ts'
 import type { ReportLine } from './reporter.ts'
-import type { TimeLimits } from './time-limits.ts'
+import { type TimeLimits, watchCpuTime } from './time-limits.ts'
 
 export interface TestProcess extends TimeLimits {
   readonly paths: readonly string[]
@@ -43,7 +42,6 @@ export interface FileResult {
 }
 
 const outputBytesMax = 256 * 1024
-const cpuCheckEveryMs = 1_000
 /** With every core busy, these flags save about a tenth of a test's CPU time. */
 export const thriftyFlags = [
   '--min-semi-space-size=32',
@@ -134,7 +132,7 @@ interface Ended {
 function runProcess(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
-  { msMax, cpuMsMax = Infinity }: TimeLimits,
+  limits: TimeLimits,
 ): Promise<Ended> {
   return new Promise((resolve, reject) => {
     // `detached` puts the test and its descendants in one process group, so that they can be killed
@@ -160,13 +158,9 @@ function runProcess(
       for (const pipe of [child.stdout, child.stderr]) pipe.destroy()
     }
     const limit = setTimeout(() => {
-      endFor(`took longer than ${msMax / 1000} s: a test hangs, or leaves a handle open`)
-    }, msMax)
-    const cpuCheck = setTimeout(() => {
-      const usedMs = readCpuTime(child.pid ?? 0)?.ownMs ?? 0
-      if (usedMs > cpuMsMax) endFor(`used more than ${cpuMsMax / 1000} s of CPU: a test may loop`)
-      else cpuCheck.refresh()
-    }, cpuCheckEveryMs).unref()
+      endFor(`took longer than ${limits.msMax / 1000} s: a test hangs, or leaves a handle open`)
+    }, limits.msMax)
+    const cpuCheck = watchCpuTime(child.pid ?? 0, limits, endFor)
     child.once('error', reject)
     child.once('exit', () => killGroup(child)) // Kill any processes that the test left behind.
     child.once('close', (code, signal) => {
