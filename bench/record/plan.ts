@@ -27,7 +27,7 @@ export const plan = {
   'steady-realistic': { command: `steady ${realistic} --rate 900`, passes: 2 },
   'steady-plain': { command: 'steady --nodes 1 --rate 3600', passes: 2 },
   'steady-realistic-3': { command: 'steady --realistic --rate 140', passes: 1 },
-  'steady-plain-3': { command: 'steady --rate 1800', passes: 1 },
+  'steady-plain-3': { command: 'steady --rate 900', passes: 1 },
   sustained: { command: 'sustained --nodes 1 --pending 100000 --minutes 2', passes: 1 },
   midnight: { command: `midnight ${bullMq}`, passes: 2 },
   'midnight-1': { command: 'midnight --nodes 1', passes: 2 },
