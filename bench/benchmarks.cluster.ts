@@ -11,6 +11,7 @@ import { promisify } from 'node:util'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { thriftyFlags } from '../scripts/test-runner/test-process.ts'
 import { ipProgram, offlineNamespaces } from '../test-cluster/chaos/programs.ts'
+import { keepLogsOnFailure } from '../test-cluster/rig/node-logs.ts'
 import { debianProgram } from '../test-cluster/servers/debian-packages.ts'
 import { orSkip } from '../test-cluster/servers/missing-tool.ts'
 import { agedMidnight } from './aged/midnight.ts'
@@ -30,6 +31,7 @@ const onSharedNode = scenarios.filter(
 describe('the benchmarks', { concurrency: true }, () => {
   test('the scenarios run on one node of sixteen shards', async (t) => {
     const lab = await Lab.open({ nodes: 1, directory: tmpdir(), smoke: true })
+    keepLogsOnFailure(t, lab.cluster.processes)
     t.after(() => lab.close())
     assert.equal((await lab.terms()).length, 16)
     for (const scenario of onSharedNode) {

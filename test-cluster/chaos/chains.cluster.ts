@@ -12,7 +12,7 @@ import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { firstSeed } from '#seeds'
 import { thriftyFlags } from '../../scripts/test-runner/test-process.ts'
-import { keepLogFilesIfFailed } from '../rig/node-logs.ts'
+import { keepLogFilesOnFailure } from '../rig/node-logs.ts'
 import { chains } from './scenarios.ts'
 
 const main = join(import.meta.dirname, 'main.ts')
@@ -28,8 +28,8 @@ for (const { name, about, seconds } of chains.filter((_, at) => at % partCount =
   const timeout = seconds * 1_000 + beyondFaultsMs
   test(`no guarantee breaks while ${about} (${args.join(' ')})`, { timeout }, async (t) => {
     const out = mkdtempSync(join(tmpdir(), 'schedd-chaos-'))
+    keepLogFilesOnFailure(t, out)
     t.after(() => {
-      keepLogFilesIfFailed(t, out)
       if (process.env['SCHEDD_TEST_KEEP'] !== '1') rmSync(out, { recursive: true, force: true })
     })
     const child = spawn(process.execPath, [...thriftyFlags, main, ...args, '--out', out], {

@@ -11,6 +11,7 @@ import test from 'node:test'
 import { promisify, stripVTControlCharacters } from 'node:util'
 import { SchedulerClient } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
+import { keepLogFilesOnFailure } from '../rig/node-logs.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { redisProgram } from '../servers/redis.ts'
 import { claimPorts } from './dev-ports.ts'
@@ -32,6 +33,7 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
   // Only the subtest for the broker needs it, and reports why it is missing.
   const env = { ...process.env, ...(await redis.catch(() => ({}))) }
   const directory = mkdtempSync(join(tmpdir(), 'schedd-demo-'))
+  keepLogFilesOnFailure(t, directory)
   const port = await claimPorts(t)
   const where = ['--port', `${port}`, '--directory', directory]
   const demo = spawn(process.execPath, [program, 'dev', '--demo', ...where], {

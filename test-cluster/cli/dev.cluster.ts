@@ -4,11 +4,14 @@
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import test, { type TestContext } from 'node:test'
 import { SchedulerClient } from '#sdk'
 import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
+import { keepLogFilesOnFailure } from '../rig/node-logs.ts'
 import { claimPorts } from './dev-ports.ts'
 
 const program = join(import.meta.dirname, '../../cli/main.ts')
@@ -37,7 +40,10 @@ async function countShards(
 
 test('a single node gets sixteen shards, and stays as it is at its next start', async (t) => {
   const port = await claimPorts(t)
-  const directory = join((await clusterFor(t)).directory, 'new')
+  const parent = mkdtempSync(join(tmpdir(), 'schedd-dev-'))
+  keepLogFilesOnFailure(t, parent)
+  t.after(() => rmSync(parent, { recursive: true, force: true }))
+  const directory = join(parent, 'new')
   assert.equal(await countShards(t, port, directory), 16)
   assert.equal(await countShards(t, port, directory, '3'), 16)
 })

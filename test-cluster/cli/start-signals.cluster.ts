@@ -8,7 +8,7 @@ import { open } from 'node:fs/promises'
 import { test, type TestContext } from 'node:test'
 import { ProcessCluster } from '#cli/local-cluster'
 import { offlineNamespaces } from '../chaos/programs.ts'
-import { keepLogsIfFailed } from '../rig/node-logs.ts'
+import { keepLogsOnFailure } from '../rig/node-logs.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 
 /**
@@ -18,7 +18,7 @@ import { orSkip } from '../servers/missing-tool.ts'
 async function signalDuringStart(t: TestContext, signal: string, launcher: readonly string[] = []) {
   const env = { SCHEDD_MEMORY: '512MiB' }
   const cluster = await ProcessCluster.create({ nodes: 1, env, of: () => ({ launcher }) })
-  t.after(() => keepLogsIfFailed(t, cluster.processes))
+  keepLogsOnFailure(t, cluster.processes)
   t.after(() => cluster.killAll().then(() => cluster.close()))
   const node = cluster.process(1)
   const [path, config] = [node.configPath, readFileSync(node.configPath)]

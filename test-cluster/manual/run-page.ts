@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { ipProgram, offlineNamespaces } from '../chaos/programs.ts'
-import { keepLogFilesIfFailed } from '../rig/node-logs.ts'
+import { keepLogFilesOnFailure } from '../rig/node-logs.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { pythonEnv, pythonFor } from '../servers/python.ts'
@@ -33,7 +33,7 @@ export async function runPages(
   if (unshare === undefined) return undefined
   const needs = paths.flatMap((path) => parsePage(readFileSync(path, 'utf8')).needs)
   const folder = mkdtempSync(join(scratch, 'page-'))
-  t.after(() => keepLogFilesIfFailed(t, join(folder, 'cluster')))
+  keepLogFilesOnFailure(t, join(folder, 'cluster'))
   // A developer's own endpoints, keys and proxies must not reach the examples.
   const { PATH, HOME } = process.env
   const env: NodeJS.ProcessEnv = { PATH, HOME, TMPDIR: folder, ...pythonEnv, ...compileCache }

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { keepLogFilesIfFailed } from '../rig/node-logs.ts'
+import { keepLogFilesOnFailure } from '../rig/node-logs.ts'
 import { installed } from '../servers/installed.ts'
 import type { Answers } from './questions.ts'
 import type { Release } from './released-program.ts'
@@ -44,10 +44,8 @@ export function readRecording(release: Release): Recording {
 export async function unpackData(t: TestContext, release: Release): Promise<string> {
   for (const tool of ['tar', 'gzip']) await installed(tool)
   const directory = mkdtempSync(join(tmpdir(), 'schedd-stored-'))
-  t.after(() => {
-    keepLogFilesIfFailed(t, directory)
-    rmSync(directory, { recursive: true, force: true })
-  })
+  keepLogFilesOnFailure(t, directory)
+  t.after(() => rmSync(directory, { recursive: true, force: true }))
   execFileSync('tar', ['-xzf', dataFile(release), '-C', directory])
   return directory
 }

@@ -6,7 +6,7 @@ import type { TestContext } from 'node:test'
 import { SchedulerClient, type SchedulerClientOptions } from '#sdk'
 import { type ClusterOptions, ProcessCluster } from '#cli/local-cluster'
 import { type Receiver, type ReceiverOptions, startReceiver } from '../receiver/receiver.ts'
-import { hasPassed, keepLogsIfFailed } from './node-logs.ts'
+import { hasPassed, keepLogsOnFailure } from './node-logs.ts'
 
 /** With `SCHEDD_TEST_KEEP=1`, the files of a failed test are kept. */
 const keepFiles = process.env['SCHEDD_TEST_KEEP'] === '1'
@@ -40,9 +40,9 @@ export async function clusterFor(
   options?: ClusterOptions,
 ): Promise<ProcessCluster> {
   const cluster = await ProcessCluster.create(options)
+  keepLogsOnFailure(t, cluster.processes)
   t.after(async () => {
     const keeps = keepFiles && !hasPassed(t)
-    keepLogsIfFailed(t, cluster.processes)
     for (const process of cluster.processes) process.signal('SIGCONT')
     // Simply kill the nodes. Graceful shutdown has its own test.
     await cluster.killAll()

@@ -12,7 +12,7 @@ import { loadConfig, setupTools } from '#engine'
 import { SchedulerClient } from '#sdk'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { eventually } from './cluster-fixture.ts'
-import { keepLogsIfFailed } from './node-logs.ts'
+import { keepLogsOnFailure } from './node-logs.ts'
 import { freePortRange } from './port-range.ts'
 import { runSchedctl } from './reused-schedctl.ts'
 
@@ -36,9 +36,9 @@ export async function machineFor(
   const [etc, data] = [join(root, 'etc'), join(root, 'data')]
   const [port = 0] = await freePortRange(portCount)
   const processes: NodeProcess[] = []
+  // The script that records a release's data is no test.
+  if ('diagnostic' in t) keepLogsOnFailure(t, processes)
   t.after(async () => {
-    // The script that records a release's data is no test.
-    if ('diagnostic' in t) keepLogsIfFailed(t, processes)
     await Promise.all(processes.map((each) => each.kill()))
     fs.rmSync(root, { recursive: true })
   })

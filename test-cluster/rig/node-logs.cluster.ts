@@ -11,17 +11,18 @@ import { runTestProcess } from '../../scripts/test-runner/test-process.ts'
 const sample = `import { appendFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { clusterFor } from '${new URL('./cluster-fixture.ts', import.meta.url).href}'
-for (const name of ['good', 'bad']) {
+for (const name of ['good', 'bad', 'parent']) {
   test(name, async (t) => {
     const node = (await clusterFor(t, { nodes: 1, shards: 1 })).process(1)
     appendFileSync(node.logPath, '{"level":"warn","msg":"of an earlier start"}\\n')
     node.start()
     await node.event('ready')
     if (name === 'bad') throw new Error('no')
+    await t.test('child', () => { if (name === 'parent') throw new Error('no') })
   })
 }`
 
-test("only a failed test prints its nodes' warnings, and keeps their logs", async (t) => {
+test("only a failed test or subtest prints its nodes' warnings, and keeps their logs", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'schedd-logs-'))
   t.after(() => rmSync(folder, { recursive: true }))
   const [path, logs] = [join(folder, 'sample.test.mjs'), join(folder, 'logs')]
@@ -30,11 +31,13 @@ test("only a failed test prints its nodes' warnings, and keeps their logs", asyn
   const ran = await runTestProcess({ paths: [path], env: { SCHEDD_TEST_LOGS: logs }, ...limits })
 
   const notes = ran.files[0]?.facts.flatMap((fact) => (fact.kind === 'note' ? [fact.text] : []))
-  assert.equal(notes?.length, 3, JSON.stringify(ran))
+  assert.equal(notes?.length, 6, JSON.stringify(ran))
   assert.match(notes[0] ?? '', /^earlier warnings of node 1:\n.*of an earlier start/)
   assert.match(notes[1] ?? '', /^last lines of node 1:[^]*"event":"ready"/)
-  const [kept = '', ...others] = globSync(join(logs, '*', '*.log'))
-  assert.deepEqual(others, [])
-  assert.match(kept, /\/bad-\w+\/0-node-1\.log$/)
-  assert.match(readFileSync(kept, 'utf8'), /of an earlier start[^]*"event":"starting"/)
+  const kept = globSync(join(logs, '*', '*.log')).sort()
+  const names = kept.map((file) => /([^/]+)-\w+\/0-node-1\.log$/.exec(file)?.[1])
+  assert.deepEqual(names, ['bad', 'parent-child'])
+  for (const file of kept) {
+    assert.match(readFileSync(file, 'utf8'), /of an earlier start[^]*"event":"starting"/)
+  }
 })

@@ -12,32 +12,47 @@ const warningsMax = 10
 export const hasPassed = (t: TestContext): boolean =>
   (t as { readonly passed?: boolean }).passed === true
 
-/** Call this in a test's `after` hook, before the nodes' directories are removed. */
-export function keepLogsIfFailed(t: TestContext, processes: readonly NodeProcess[]): void {
-  if (hasPassed(t)) return
-  const started = processes.filter(({ logPath }) => existsSync(logPath))
-  for (const node of started) {
-    const lastLines = node.lastLines()
-    const earlier = readWarnings(node.logPath).filter((line) => !lastLines.includes(line))
-    if (earlier.length > 0) {
-      note(t, `earlier warnings of node ${node.id}:\n${earlier.slice(-warningsMax).join('\n')}`)
-    }
-    note(t, `last lines of node ${node.id}:\n${lastLines}`)
-  }
-  const copies = started.map(({ id, logPath }, at) => [logPath, `${at}-node-${id}.log`] as const)
-  keepFiles(t, copies)
+/** Call this before you add the `after` hook that removes the nodes' directories. */
+export function keepLogsOnFailure(t: TestContext, processes: readonly NodeProcess[]): void {
+  onFailure(t, (failed) => {
+    const started = processes.filter(({ logPath }) => existsSync(logPath))
+    for (const node of started) printLog(failed, node)
+    const copies = started.map(({ id, logPath }, at) => [logPath, `${at}-node-${id}.log`] as const)
+    keepFiles(failed, copies)
+  })
 }
 
-/** Keeps the logs of all nodes below `directory`, and the history of a chaos run. */
-export function keepLogFilesIfFailed(t: TestContext, directory: string): void {
-  if (hasPassed(t)) return
-  const paths = globSync(['**/schedd.log', '**/history.jsonl', '**/report.html'], {
-    cwd: directory,
+/** Does the same for all nodes below `directory`, and keeps the history of a chaos run too. */
+export function keepLogFilesOnFailure(t: TestContext, directory: string): void {
+  onFailure(t, (failed) => {
+    const paths = globSync('**/{schedd.log,history.jsonl,report.html}', { cwd: directory })
+    const copies = paths.map((path) => [join(directory, path), path] as const)
+    keepFiles(failed, copies)
   })
-  keepFiles(
-    t,
-    paths.map((path) => [join(directory, path), path]),
-  )
+}
+
+/** Calls `keep` with the test if it fails, and with each of its subtests that does. */
+function onFailure(t: TestContext, keep: (failed: TestContext) => void): void {
+  const hook = (ended: TestContext): void => {
+    try {
+      if (!hasPassed(ended)) keep(ended)
+    } catch (error) {
+      // An error here would skip the later hooks, which stop the nodes.
+      note(ended, `the logs could not be kept: ${String(error)}`)
+    }
+  }
+  // A test still counts as passed in its own hooks if only its subtests have failed.
+  t.afterEach((subtest) => hook(subtest as TestContext))
+  t.after(() => hook(t))
+}
+
+function printLog(t: TestContext, node: NodeProcess): void {
+  const lastLines = node.lastLines()
+  const earlier = readWarnings(node.logPath).filter((line) => !lastLines.includes(line))
+  if (earlier.length > 0) {
+    note(t, `earlier warnings of node ${node.id}:\n${earlier.slice(-warningsMax).join('\n')}`)
+  }
+  note(t, `last lines of node ${node.id}:\n${lastLines}`)
 }
 
 function keepFiles(

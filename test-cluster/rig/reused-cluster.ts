@@ -5,7 +5,7 @@ import { after, type TestContext } from 'node:test'
 import { type ClusterOptions, ProcessCluster } from '#cli/local-cluster'
 import { startReceiver } from '../receiver/receiver.ts'
 import { clientFor, type Fixture, type FixtureOptions } from './cluster-fixture.ts'
-import { keepLogsIfFailed } from './node-logs.ts'
+import { keepLogsOnFailure } from './node-logs.ts'
 
 export interface SharedFixture extends Fixture {
   /** The test's namespace, which its client uses. */
@@ -30,7 +30,7 @@ export function shareCluster(clusterOptions?: ClusterOptions): JoinCluster {
     const namespace = options.client?.namespace ?? `test-${testCount}`
     created ??= ProcessCluster.create(clusterOptions)
     const cluster = await created
-    t.after(() => keepLogsIfFailed(t, cluster.processes))
+    keepLogsOnFailure(t, cluster.processes)
     const receiver = await startReceiver(options.receiver)
     t.after(() => receiver.close())
     await cluster.start()
