@@ -37,6 +37,7 @@ async function main(): Promise<number> {
   const chosen = parts.filter((part) =>
     names.length === 0 ? !check.hasPassed(part) : names.some((name) => isNamedBy(name, part)),
   )
+  if (!values.status && names.length > 0) check.forget(chosen)
   // A failure does not end the check, so that one night's run finds all of them.
   for (const part of values.status ? [] : chosen) {
     console.log(`\n${part.name}: ${formatCommand(part)}`)

@@ -28,16 +28,17 @@ export function listParts(options: {
     }
   })
   return [
+    // This part is first because it is short, and fails at once if the machine lacks a tool.
+    {
+      name: 'release',
+      command: npmRun('release', ...(node === undefined ? [] : ['--node', node])),
+    },
     {
       name: 'ci',
       command: ['.ci/run'],
       env: { RELEASED_ALL: '1', GIT_INSTALL: '1', JAVA_ALL: '1' },
     },
     ...mutants,
-    {
-      name: 'release',
-      command: npmRun('release', ...(node === undefined ? [] : ['--node', node])),
-    },
     { name: 'zones-3', command: npmRun('zones', '--nodes', '3') },
     { name: 'zones-5', command: npmRun('zones', '--nodes', '5') },
     { name: 'machine', command: npmRun('machine') },

@@ -59,6 +59,22 @@ test('a pass on an earlier commit counts only if the caller accepts it (RELEASE-
   for (const since of [tested, 'no-such-commit']) assert.throws(() => counts(since), /an ancestor/)
 })
 
+test('a part that is to be repeated no longer counts as passed', async (t) => {
+  const check = new ReleaseCheck(createCheckout(t).checkout)
+  const other = { ...passing, name: 'b' }
+  for (const part of [passing, other]) await check.run(part, ignore)
+  check.forget([passing])
+  assert.deepEqual([check.hasPassed(passing), check.hasPassed(other)], [false, true])
+})
+
+test('a part does not inherit a variable that names other packages', async (t) => {
+  const check = new ReleaseCheck(createCheckout(t).checkout)
+  process.env['RELEASE_PACKAGES'] = 'old'
+  t.after(() => delete process.env['RELEASE_PACKAGES'])
+  await check.run(shellPart('test -z "$RELEASE_PACKAGES" && test -n "$HOME"'), ignore)
+  assert.ok(check.hasPassed(passing))
+})
+
 test('nothing is recorded for code that is not the commit (RELEASE-1)', async (t) => {
   const { checkout, shell } = createCheckout(t)
   const check = new ReleaseCheck(checkout)

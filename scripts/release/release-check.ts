@@ -23,6 +23,8 @@ interface Result {
   readonly minutes: number
 }
 
+/** With these variables, a part would test other packages or seeds than those of the commit. */
+const ignoredVariables = ['RELEASE_PACKAGES', 'SCHEDD_TEST_BUNDLE', 'SEED', 'SEEDS']
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export class CheckRefusal extends Error {}
@@ -49,6 +51,14 @@ export class ReleaseCheck {
     return result?.hasPassed === true && this.#acceptedCommits.has(result.commit)
   }
 
+  /** Drops the results of parts that must be repeated, so that an interruption leaves them due. */
+  forget(parts: readonly Part[]): void {
+    this.#requireUnchangedCheckout()
+    const results = this.#readResults()
+    for (const { name } of parts) delete results[name]
+    this.#writeResults(results)
+  }
+
   /** Runs the part, and gives its output to `print` as well as to its log. */
   async run(part: Part, print: (chunk: Buffer) => void): Promise<void> {
     this.#requireUnchangedCheckout()
@@ -56,9 +66,12 @@ export class ReleaseCheck {
     const startedAt = performance.now()
     const log = createWriteStream(join(this.folder, `${part.name}.log`))
     const [program, ...words] = part.command
+    const inherited = Object.entries(process.env).filter(
+      ([name]) => !ignoredVariables.includes(name),
+    )
     const child = spawn(program, words, {
       cwd: this.#checkout,
-      env: { ...process.env, ...part.env },
+      env: { ...Object.fromEntries(inherited), ...part.env },
       stdio: ['ignore', 'pipe', 'pipe'],
       // With a process group of its own, the part can be stopped together with all that it starts.
       detached: true,
@@ -79,7 +92,8 @@ export class ReleaseCheck {
     this.#requireUnchangedCheckout()
     const minutes = Math.round((performance.now() - startedAt) / 60_000)
     const command = formatCommand(part)
-    this.#record(part, { commit: this.#commit, command, hasPassed: code === 0, minutes })
+    const result = { commit: this.#commit, command, hasPassed: code === 0, minutes }
+    this.#writeResults({ ...this.#readResults(), [part.name]: result })
   }
 
   /** Returns one line that says how the part last ended, and on which commit. */
@@ -117,8 +131,8 @@ export class ReleaseCheck {
     return JSON.parse(readFileSync(this.#resultsFile, 'utf8')) as Record<string, Result>
   }
 
-  #record(part: Part, result: Result): void {
-    const results = { ...this.#readResults(), [part.name]: result }
+  #writeResults(results: Record<string, Result>): void {
+    mkdirSync(this.folder, { recursive: true })
     // An interruption must not leave half a file.
     writeFileSync(`${this.#resultsFile}.tmp`, `${JSON.stringify(results, undefined, 2)}\n`)
     renameSync(`${this.#resultsFile}.tmp`, this.#resultsFile)
