@@ -11,7 +11,7 @@ import { describeFile } from './catalog.ts'
 import { groupIntoJobs } from './jobs.ts'
 import { formatSummary } from './summary.ts'
 import { type RunOptions, TestRun } from './test-run.ts'
-import { chooseTimeLimits } from './time-limits.ts'
+import { chooseTimeLimits, isExtended } from './time-limits.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schedd-runner-'))
 after(() => rmSync(folder, { recursive: true }))
@@ -49,6 +49,16 @@ test('only a test of real servers has no limit on its CPU time (RUNNER-5)', () =
   assert.equal(ofServers.cpuMsMax, undefined)
   assert.equal(ofSimulation.cpuMsMax, ofServers.msMax)
   assert.equal(ofSimulation.msMax, 4 * ofServers.msMax)
+})
+
+test('a test gets more time when it covers all releases', () => {
+  const limitOf = (path: string, env: Record<string, string>): number => {
+    const job = { isShort: false, startsServers: true, seconds: 300 }
+    return chooseTimeLimits({ ...job, isExtended: isExtended(path, env) }).msMax
+  }
+  const [upgrade, all] = ['test-cluster/released/upgrade.cluster.ts', { RELEASED_ALL: '1' }]
+  assert.equal(limitOf(upgrade, all), 8 * limitOf(upgrade, {}))
+  assert.equal(limitOf('test-cluster/api/other.cluster.ts', all), limitOf(upgrade, {}))
 })
 
 test('a process that ends early names the last test that it has reported', async () => {

@@ -9,7 +9,7 @@ import { sumSeconds, type TestJob } from './jobs.ts'
 import { type Job, runJobs } from './pool.ts'
 import type { ReportLine } from './reporter.ts'
 import { count, type FileResult, hasPassed, runTestProcess } from './test-process.ts'
-import { chooseTimeLimits } from './time-limits.ts'
+import { chooseTimeLimits, isExtended } from './time-limits.ts'
 
 export interface RunOptions {
   /**
@@ -85,6 +85,7 @@ export class TestRun {
         isShort,
         startsServers: paths.some(isClusterTest),
         seconds: job.seconds,
+        isExtended: paths.some((path) => isExtended(path, process.env)),
       }),
       namePattern,
     })

@@ -21,16 +21,29 @@ const checkEveryMs = 1_000
 const idleShareMax = 0.02
 /** A process may get as little as this share of a core, and still use up its CPU time. */
 const coreShareMin = 1 / 4
+/** The check of a release sets these variables, which give the tests in a folder more work. */
+const extendedFolders = { RELEASED_ALL: '/released', GIT_INSTALL: '/packages/' }
+/** Such a test may take this many times its recorded duration, as it covers up to eight releases. */
+const extendedFactor = 8
+
+export function isExtended(path: string, env: NodeJS.ProcessEnv): boolean {
+  return Object.entries(extendedFolders).some(
+    ([variable, folder]) => env[variable] === '1' && path.includes(folder),
+  )
+}
 
 export function chooseTimeLimits(job: {
   readonly isShort: boolean
   /** A test of real servers mostly waits, so its CPU time would not show that it is stuck. */
   readonly startsServers: boolean
+  /** The recorded duration. */
   readonly seconds: number
+  readonly isExtended?: boolean
 }): TimeLimits {
   // On a new machine, a slow test may first have to wait for a download or a compiler.
   const testMsMax = (job.isShort ? 3 : 9) * minute
-  const msMax = Math.max((job.isShort ? 4 : 12) * minute, 3 * job.seconds * 1_000)
+  const seconds = job.seconds * (job.isExtended === true ? extendedFactor : 1)
+  const msMax = Math.max((job.isShort ? 4 : 12) * minute, 3 * seconds * 1_000)
   return job.startsServers ? { testMsMax, msMax } : limitByCpuTime({ testMsMax, msMax })
 }
 

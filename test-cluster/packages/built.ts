@@ -28,8 +28,11 @@ const notSources = [
   /\.((test|cluster)\.ts|log)$/,
 ]
 
-/** Options for a test that may first have to wait for the build on a busy machine. */
-export const withBuild = { timeout: 570_000 } as const
+/**
+ * Options for a test that may first have to wait for the build on a busy machine. With GIT_INSTALL,
+ * npm also builds the project anew, and downloads every dependency.
+ */
+export const withBuild = { timeout: process.env['GIT_INSTALL'] === '1' ? 1_800_000 : 570_000 }
 
 type Variables = Readonly<Record<string, string>>
 
