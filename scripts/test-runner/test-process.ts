@@ -59,7 +59,12 @@ export async function runTestProcess(what: TestProcess): Promise<ProcessResult> 
   const reportFile = join(folder, 'report.jsonl')
   const startedAt = performance.now()
   try {
-    const env = { ...(what.hidesHost ? buildQuickEnvironment(folder) : process.env), ...what.env }
+    const env = {
+      ...(what.hidesHost ? buildQuickEnvironment(folder) : process.env),
+      // A killed process runs no hooks, so it must save its nodes' logs before this time.
+      SCHEDD_TEST_DEADLINE: String(Date.now() + what.msMax),
+      ...what.env,
+    }
     const ended = await runProcess(nodeArguments(what, reportFile), env, what)
     const ms = performance.now() - startedAt
     const reports = splitReportByFile(what.paths, readReport(reportFile))

@@ -41,3 +41,26 @@ test("only a failed test or subtest prints its nodes' warnings, and keeps their 
     assert.match(readFileSync(file, 'utf8'), /of an earlier start[^]*"event":"starting"/)
   }
 })
+
+const hangingSample = `import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { keepLogFilesOnFailure } from '${new URL('./node-logs.ts', import.meta.url).href}'
+test('hangs', async (t) => {
+  assert.ok(Number(process.env.SCHEDD_TEST_DEADLINE) > Date.now())
+  process.env.SCHEDD_TEST_DEADLINE = String(Date.now())
+  keepLogFilesOnFailure(t, import.meta.dirname)
+  // Timers fire in the order of their times, so this one follows that of the deadline.
+  await new Promise(() => setTimeout(() => process.kill(process.pid, 'SIGKILL'), 10))
+})`
+
+test('a test keeps the logs before the runner kills its process', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'schedd-logs-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const [path, logs] = [join(folder, 'sample.test.mjs'), join(folder, 'logs')]
+  writeFileSync(path, hangingSample)
+  writeFileSync(join(folder, 'schedd.log'), 'a line')
+  const limits = { testMsMax: 240_000, msMax: 480_000 }
+  const ran = await runTestProcess({ paths: [path], env: { SCHEDD_TEST_LOGS: logs }, ...limits })
+  assert.equal(ran.files[0]?.problem, 'was ended by SIGKILL', JSON.stringify(ran))
+  assert.equal(globSync(join(logs, 'hangs-*', 'schedd.log')).length, 1)
+})

@@ -7,6 +7,8 @@ import type { TestContext } from 'node:test'
 import type { NodeProcess } from '#cli/local-cluster'
 
 const warningsMax = 10
+/** A test that still runs this shortly before the runner kills its process counts as failed. */
+const deadlineMarginMs = 5_000
 
 /** The type declarations of node:test omit `passed`. */
 export const hasPassed = (t: TestContext): boolean =>
@@ -44,6 +46,11 @@ function onFailure(t: TestContext, keep: (failed: TestContext) => void): void {
   // A test still counts as passed in its own hooks if only its subtests have failed.
   t.afterEach((subtest) => hook(subtest as TestContext))
   t.after(() => hook(t))
+  const deadlineMs = Number(process.env['SCHEDD_TEST_DEADLINE'])
+  if (Number.isNaN(deadlineMs)) return
+  const lastChance = setTimeout(hook, Math.max(0, deadlineMs - deadlineMarginMs - Date.now()), t)
+  lastChance.unref()
+  t.after(() => clearTimeout(lastChance))
 }
 
 function printLog(t: TestContext, node: NodeProcess): void {
