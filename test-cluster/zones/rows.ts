@@ -3,7 +3,7 @@
 
 import { execFile, execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { statfsSync, writeFileSync } from 'node:fs'
+import { readFileSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { receiverAddress, type Site, spareAddressOffset } from './site.ts'
@@ -123,6 +123,7 @@ export const rows: readonly Row[] = [
     title: 'CPU at 10 %',
     statedLimit: /^(calls take \d+ ms instead of \d+|no problem names the node)$/,
     inflict: throttleCpu,
+    listViolations: () => (isThrottled ? [] : ['the node was never seen stopped']),
   },
   {
     name: 'files',
@@ -190,10 +191,14 @@ function fillDisk({ site, sick }: Victim): void {
   execFileSync('fallocate', ['-l', `${bytes}`, join(site.diskOf(sick), 'other.log')])
 }
 
+/** The problem list need not name a throttled node, so only this shows that the fault took effect. */
+let isThrottled = false
+
 /** Lets the node run for 10 ms in every 100, as a container does that exhausts its quota. */
 function throttleCpu({ site, sick }: Victim): void {
   const node = site.cluster.process(sick)
   setInterval(() => {
+    isThrottled ||= readFileSync(`/proc/${node.pid}/status`, 'utf8').includes('T (stopped)')
     node.signal('SIGCONT')
     setTimeout(() => node.signal('SIGSTOP'), 10)
   }, 100)
