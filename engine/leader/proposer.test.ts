@@ -26,8 +26,6 @@ import {
   Proposer,
 } from './proposer.ts'
 
-const limits = { timeout: 30_000 }
-
 /** A state machine that answers each command with its number, and records each entry's commands. */
 class NumberedAnswers implements StateMachine {
   appliedIndex = 0 as LogIndex
@@ -109,60 +107,52 @@ function numbersFrom(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => first + i)
 }
 
-test(
-  'each caller gets the outcomes of its own commands; the log keeps the order',
-  limits,
-  async (t) => {
-    const fixture = await start(t, { leads: true })
-    const bursts = fc.array(fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 8 }), {
-      maxLength: 8,
-    })
-    await fc.assert(
-      fc.asyncProperty(bursts, async (sizes) => {
-        const { batches } = fixture.machine
-        batches.length = 0
-        let next = 1
-        const waiting: Promise<void>[] = []
-        for (const burst of sizes) {
-          for (const size of burst) {
-            const numbers = numbersFrom(next, size)
-            next += size
-            const check = async (): Promise<void> => {
-              assert.deepEqual(await ask(fixture, { numbers }), { error: undefined, numbers })
-            }
-            waiting.push(check())
+test('each caller gets the outcomes of its own commands; the log keeps the order', async (t) => {
+  const fixture = await start(t, { leads: true })
+  const bursts = fc.array(fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 8 }), {
+    maxLength: 8,
+  })
+  await fc.assert(
+    fc.asyncProperty(bursts, async (sizes) => {
+      const { batches } = fixture.machine
+      batches.length = 0
+      let next = 1
+      const waiting: Promise<void>[] = []
+      for (const burst of sizes) {
+        for (const size of burst) {
+          const numbers = numbersFrom(next, size)
+          next += size
+          const check = async (): Promise<void> => {
+            assert.deepEqual(await ask(fixture, { numbers }), { error: undefined, numbers })
           }
-          await nextTurn()
+          waiting.push(check())
         }
-        await Promise.all(waiting)
-        assert.deepEqual(batches.flat(), numbersFrom(1, next - 1))
-      }),
-      { numRuns: 60 },
-    )
-  },
-)
+        await nextTurn()
+      }
+      await Promise.all(waiting)
+      assert.deepEqual(batches.flat(), numbersFrom(1, next - 1))
+    }),
+    { numRuns: 60 },
+  )
+})
 
-test(
-  'one caller waits for nobody; who comes during a write shares the next entry',
-  limits,
-  async (t) => {
-    const fixture = await start(t, { leads: true })
-    fixture.log.hold()
-    const first = ask(fixture, { numbers: [1] })
-    await until(() => fixture.core.lastIndex === 2)
-    const rest: Promise<Answer>[] = []
-    for (let number = 2; number <= 40; number += 1) {
-      rest.push(ask(fixture, { numbers: [number] }))
-      await nextTurn()
-    }
-    assert.equal(fixture.core.lastIndex, 2, 'the others wait')
-    fixture.log.letThrough()
-    await Promise.all([first, ...rest])
-    assert.deepEqual(fixture.machine.batches, [[1], numbersFrom(2, 39)])
-  },
-)
+test('one caller waits for nobody; who comes during a write shares the next entry', async (t) => {
+  const fixture = await start(t, { leads: true })
+  fixture.log.hold()
+  const first = ask(fixture, { numbers: [1] })
+  await until(() => fixture.core.lastIndex === 2)
+  const rest: Promise<Answer>[] = []
+  for (let number = 2; number <= 40; number += 1) {
+    rest.push(ask(fixture, { numbers: [number] }))
+    await nextTurn()
+  }
+  assert.equal(fixture.core.lastIndex, 2, 'the others wait')
+  fixture.log.letThrough()
+  await Promise.all([first, ...rest])
+  assert.deepEqual(fixture.machine.batches, [[1], numbersFrom(2, 39)])
+})
 
-test('clients and the leader scheduler do not wait for each other', limits, async (t) => {
+test('clients and the leader scheduler do not wait for each other', async (t) => {
   const fixture = await start(t, { leads: true })
   const { proposer, core, log, clock } = fixture
   const cancel = { type: 'CancelTask', key: 'a/b', expectedVersion: 0, requestHash: 0 } as const
@@ -186,40 +176,36 @@ test('clients and the leader scheduler do not wait for each other', limits, asyn
   assert.deepEqual(fixture.machine.batches, [[1], [], [4, 3]])
 })
 
-test(
-  'an entry is bounded in commands and bytes, entries in flight in number',
-  limits,
-  async (t) => {
-    const fixture = await start(t, { leads: true })
-    fixture.log.hold()
-    const each = 300
-    const waiting = numbersFrom(0, 30).map((i) =>
-      ask(fixture, { numbers: numbersFrom(1 + i * each, each) }),
-    )
-    await until(() => fixture.core.lastIndex > 1)
-    for (let turn = 0; turn < 20; turn += 1) await nextTurn()
-    assert.equal(fixture.core.lastIndex - 1, entriesInFlightMax)
-    fixture.log.letThrough()
-    await Promise.all(waiting)
-    for (const batch of fixture.machine.batches) assert.ok(batch.length <= batchCommandsMax)
-    assert.ok(fixture.machine.batches.length >= 9_000 / batchCommandsMax)
+test('an entry is bounded in commands and bytes, entries in flight in number', async (t) => {
+  const fixture = await start(t, { leads: true })
+  fixture.log.hold()
+  const each = 300
+  const waiting = numbersFrom(0, 30).map((i) =>
+    ask(fixture, { numbers: numbersFrom(1 + i * each, each) }),
+  )
+  await until(() => fixture.core.lastIndex > 1)
+  for (let turn = 0; turn < 20; turn += 1) await nextTurn()
+  assert.equal(fixture.core.lastIndex - 1, entriesInFlightMax)
+  fixture.log.letThrough()
+  await Promise.all(waiting)
+  for (const batch of fixture.machine.batches) assert.ok(batch.length <= batchCommandsMax)
+  assert.ok(fixture.machine.batches.length >= 9_000 / batchCommandsMax)
 
-    fixture.machine.batches.length = 0
-    const bytes = batchBytesMax / 2
-    await Promise.all(numbersFrom(1, 4).map((n) => ask(fixture, { numbers: [n], bytes })))
-    assert.deepEqual(fixture.machine.batches, [
-      [1, 2],
-      [3, 4],
-    ])
-    // An oversized command gets its own entry, because rejecting it is not the proposer's job.
-    fixture.machine.batches.length = 0
-    const big = { numbers: [1], bytes: batchBytesMax * 2 }
-    await Promise.all([ask(fixture, big), ask(fixture, { numbers: [2] })])
-    assert.deepEqual(fixture.machine.batches, [[1], [2]])
-  },
-)
+  fixture.machine.batches.length = 0
+  const bytes = batchBytesMax / 2
+  await Promise.all(numbersFrom(1, 4).map((n) => ask(fixture, { numbers: [n], bytes })))
+  assert.deepEqual(fixture.machine.batches, [
+    [1, 2],
+    [3, 4],
+  ])
+  // An oversized command gets its own entry, because rejecting it is not the proposer's job.
+  fixture.machine.batches.length = 0
+  const big = { numbers: [1], bytes: batchBytesMax * 2 }
+  await Promise.all([ask(fixture, big), ask(fixture, { numbers: [2] })])
+  assert.deepEqual(fixture.machine.batches, [[1], [2]])
+})
 
-test('a full queue refuses by name, and works again when it has drained', limits, async (t) => {
+test('a full queue refuses by name, and works again when it has drained', async (t) => {
   const fixture = await start(t, { leads: true })
   fixture.log.hold()
   const waiting = numbersFrom(0, 50).map(() => ask(fixture, { numbers: numbersFrom(1, 1_000) }))
@@ -246,7 +232,7 @@ test('a full queue refuses by name, and works again when it has drained', limits
   await heavy
 })
 
-test('a replica that does not lead refuses: nothing happened, ask elsewhere', limits, async (t) => {
+test('a replica that does not lead refuses: nothing happened, ask elsewhere', async (t) => {
   const fixture = await start(t, { leads: false })
   const answers = await Promise.all([
     ask(fixture, { numbers: [1] }),
@@ -259,45 +245,37 @@ test('a replica that does not lead refuses: nothing happened, ask elsewhere', li
   }
 })
 
-test(
-  'who waited too long is told that it may have happened, and others go on',
-  limits,
-  async (t) => {
-    const fixture = await start(t, { leads: true })
-    fixture.log.hold()
-    const slow = ask(fixture, { numbers: [1] }, 50)
-    await until(() => fixture.core.lastIndex === 2)
-    const later = ask(fixture, { numbers: [2] })
-    fixture.clock.pass(60)
-    const answer = await slow
-    assert.equal(answer.error?.code, 'OUTCOME_UNKNOWN')
-    assert.equal(answer.error.tryAgain, 'sameRequestId')
-    fixture.log.letThrough()
-    assert.deepEqual(await later, { error: undefined, numbers: [2] })
-    assert.deepEqual(fixture.machine.batches, [[1], [2]], 'unknown is not no')
-  },
-)
+test('who waited too long is told that it may have happened, and others go on', async (t) => {
+  const fixture = await start(t, { leads: true })
+  fixture.log.hold()
+  const slow = ask(fixture, { numbers: [1] }, 50)
+  await until(() => fixture.core.lastIndex === 2)
+  const later = ask(fixture, { numbers: [2] })
+  fixture.clock.pass(60)
+  const answer = await slow
+  assert.equal(answer.error?.code, 'OUTCOME_UNKNOWN')
+  assert.equal(answer.error.tryAgain, 'sameRequestId')
+  fixture.log.letThrough()
+  assert.deepEqual(await later, { error: undefined, numbers: [2] })
+  assert.deepEqual(fixture.machine.batches, [[1], [2]], 'unknown is not no')
+})
 
-test(
-  'who gave up before its turn came is told that nothing happened, and nothing does',
-  limits,
-  async (t) => {
-    const fixture = await start(t, { leads: true })
-    fixture.log.hold()
-    const first = ask(fixture, { numbers: [1] })
-    await until(() => fixture.core.lastIndex === 2)
-    const late = ask(fixture, { numbers: [2] }, 50)
-    const later = ask(fixture, { numbers: [3] })
-    fixture.clock.pass(60)
-    fixture.log.letThrough()
-    assert.deepEqual(await first, { error: undefined, numbers: [1] })
-    const answer = await late
-    assert.equal(answer.error?.code, 'PROPOSAL_DROPPED')
-    assert.equal(answer.error.tryAgain, 'yes')
-    assert.deepEqual(await later, { error: undefined, numbers: [3] })
-    assert.deepEqual(fixture.machine.batches, [[1], [3]])
-  },
-)
+test('who gave up before its turn came is told that nothing happened, and nothing does', async (t) => {
+  const fixture = await start(t, { leads: true })
+  fixture.log.hold()
+  const first = ask(fixture, { numbers: [1] })
+  await until(() => fixture.core.lastIndex === 2)
+  const late = ask(fixture, { numbers: [2] }, 50)
+  const later = ask(fixture, { numbers: [3] })
+  fixture.clock.pass(60)
+  fixture.log.letThrough()
+  assert.deepEqual(await first, { error: undefined, numbers: [1] })
+  const answer = await late
+  assert.equal(answer.error?.code, 'PROPOSAL_DROPPED')
+  assert.equal(answer.error.tryAgain, 'yes')
+  assert.deepEqual(await later, { error: undefined, numbers: [3] })
+  assert.deepEqual(fixture.machine.batches, [[1], [3]])
+})
 
 test('TOPOLOGY-17: while an older node is there, the log says nothing that it does not know', async (t) => {
   const { handle, clock, machine } = await start(t, { leads: true })

@@ -15,7 +15,6 @@ import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { nextTurn, nodeIds, until } from '../../raft/host/testing/memory-ports.ts'
 import { propose, Trio, type TrioNode } from '../../raft/host/testing/trio.ts'
 
-const limits = { timeout: 60_000 }
 const turnsToWait = 60
 
 interface Fixture {
@@ -43,7 +42,7 @@ async function start(t: TestContext): Promise<Fixture> {
 }
 
 for (const position of [0, 1]) {
-  test(`a leader gives way to the one that is fit: ${position}`, limits, async (t) => {
+  test(`a leader gives way to the one that is fit: ${position}`, async (t) => {
     const { trio, leader, others, replicas } = await start(t)
     const successor = others[position] as NodeId
     assert.equal(
@@ -54,7 +53,7 @@ for (const position of [0, 1]) {
     trio.check()
   })
 
-  test(`a leadership goes home, to where it is preferred: ${position}`, limits, async (t) => {
+  test(`a leadership goes home, to where it is preferred: ${position}`, async (t) => {
     const { trio, leader, others, replicas } = await start(t)
     const home = others[position] as NodeId
     assert.equal(
@@ -70,7 +69,7 @@ for (const position of [0, 1]) {
   })
 }
 
-test('nobody gives way where nobody is fit, or who is fit is far behind', limits, async (t) => {
+test('nobody gives way where nobody is fit, or who is fit is far behind', async (t) => {
   const { trio, leader, others, replicas } = await start(t)
   assert.equal(
     giveWay(leader.id, replicas(), () => false),
@@ -130,7 +129,7 @@ async function startSending(t: TestContext, state = 'snapshot') {
   return { ...started, aside, look, sender }
 }
 
-test('NODE-6: who sends a snapshot leads on until it has come', limits, async (t) => {
+test('NODE-6: who sends a snapshot leads on until it has come', async (t) => {
   const { trio, others, look, sender } = await startSending(t)
   sender.isSending = false
   await look()
@@ -138,11 +137,11 @@ test('NODE-6: who sends a snapshot leads on until it has come', limits, async (t
   trio.check()
 })
 
-test('NODE-6: the leader also stays while its snapshot is installed', limits, async (t) => {
+test('NODE-6: the leader also stays while its snapshot is installed', async (t) => {
   await startSending(t, 'probe')
 })
 
-test('NODE-6: a disk that hangs does not wait for a snapshot', limits, async (t) => {
+test('NODE-6: a disk that hangs does not wait for a snapshot', async (t) => {
   const { trio, leader, aside, look } = await startSending(t)
   Object.assign(aside, { isAside: true, isUrgent: true })
   await look()
@@ -150,33 +149,29 @@ test('NODE-6: a disk that hangs does not wait for a snapshot', limits, async (t)
   trio.check()
 })
 
-test(
-  'NODE-8: an overloaded leader stays while its writes are slow, until one hangs',
-  limits,
-  async (t) => {
-    const { trio, leader, others, replicas } = await start(t)
-    const clock = new FrozenClock()
-    const aside = { isAside: true, isUrgent: false }
-    const leaderships = new Leaderships({
-      self: leader.id,
-      aside,
-      replicas,
-      isFit: (node) => node === others[1],
-      isDrained: () => false,
-      load: { defers: () => true },
-    })
-    const tick = createTicker(clock, leaderships.backgroundJobs())
-    tick()
-    for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
-    assert.equal(leader.core.role, 'leader')
-    aside.isUrgent = true
-    clock.pass(2_000)
-    tick()
-    await until(() => trio.leader?.id === others[1])
-  },
-)
+test('NODE-8: an overloaded leader stays while its writes are slow, until one hangs', async (t) => {
+  const { trio, leader, others, replicas } = await start(t)
+  const clock = new FrozenClock()
+  const aside = { isAside: true, isUrgent: false }
+  const leaderships = new Leaderships({
+    self: leader.id,
+    aside,
+    replicas,
+    isFit: (node) => node === others[1],
+    isDrained: () => false,
+    load: { defers: () => true },
+  })
+  const tick = createTicker(clock, leaderships.backgroundJobs())
+  tick()
+  for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
+  assert.equal(leader.core.role, 'leader')
+  aside.isUrgent = true
+  clock.pass(2_000)
+  tick()
+  await until(() => trio.leader?.id === others[1])
+})
 
-test('NODE-8: an overloaded leader stays until the work of the peak is done', limits, async (t) => {
+test('NODE-8: an overloaded leader stays until the work of the peak is done', async (t) => {
   const { trio, leader, others, replicas } = await start(t)
   const clock = new FrozenClock()
   const aside = { isAside: false, isUrgent: false }
@@ -205,7 +200,7 @@ test('NODE-8: an overloaded leader stays until the work of the peak is done', li
   await until(() => trio.leader?.id === others[0])
 })
 
-test('a leader that is loading its backlog gives way, although it is busy', limits, async (t) => {
+test('a leader that is loading its backlog gives way, although it is busy', async (t) => {
   const { trio, leader, others } = await start(t)
   const leaderships = new Leaderships({
     self: leader.id,

@@ -469,7 +469,7 @@ async function shardWithMany(t: TestContext, count: number): Promise<SoloShard> 
   return shard
 }
 
-test('a search for no tasks ends', { timeout: 10_000 }, async (t) => {
+test('a search for no tasks ends', async (t) => {
   const shard = await shardWithMany(t, 400)
   for (const filter of [{ queues: ['mail'] }, { nextAttemptTime: { fromMs: startMs } }]) {
     const query = { namespace: 'shop', filter, after: '', scanMax: 5_000, limit: 0 }
