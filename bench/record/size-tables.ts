@@ -1,16 +1,52 @@
-// Builds the manual's tables about large stores and large clusters.
+// Builds the manual's tables about memory, large stores and large clusters.
 
 import type { Row } from '../../scripts/pages/generated-page.ts'
 import type { StepName } from './plan.ts'
-import { combine, convertFor, divide, type Read, type Series, showMedian } from './series.ts'
+import {
+  combine,
+  convertFor,
+  divide,
+  inSeconds,
+  type Read,
+  type Series,
+  showMedian,
+} from './series.ts'
 
 const growthSteps = ['growth-3', 'growth-9'] as const
 const idleFigure = 'idle: busiest thread'
 
+const plainPeak = 'a plain peak of 200,000'
+/** Each load has its step, its number of nodes, and their `node.memory`. */
+const memoryLoads = [
+  [plainPeak, 'midnight-3-512MiB', 3, '512MiB'],
+  [plainPeak, 'midnight-1-768MiB', 1, '768MiB'],
+  [plainPeak, 'midnight-1-1GiB', 1, '1GiB'],
+  [plainPeak, 'midnight-1', 1],
+  [plainPeak, 'midnight', 3],
+  ['a realistic peak of 50,000', 'realistic-50', 1],
+  ['a realistic peak of 200,000', 'realistic-200', 1],
+  ['the highest steady plain rate', 'steady-plain', 1],
+  ['the highest steady realistic rate', 'steady-realistic', 1],
+  ['200,000 plain tasks a minute', 'sustained', 1],
+] as const
+
+/** The memory is that of the worse pass, because a machine must have room for it. */
+function memory(read: Read): Row[] {
+  const rows = memoryLoads.map(([load, step, nodes, setting]): Row => {
+    const largest = read(step, 'memory of the largest process')
+    const worst = { ...largest, values: [Math.max(...largest.values.filter(Number.isFinite))] }
+    const delay = read(step, step === 'sustained' ? 'minute 2: delay p99' : 'dispatch delay p99')
+    const shownDelay = showMedian(inSeconds(delay), { atMost: 30 })
+    return [load, nodes, setting ?? 'not set', showMedian(worst), shownDelay]
+  })
+  const header = ['load', 'nodes', '`node.memory`', 'most that a node took (MiB)', 'p99 delay (s)']
+  return [header, ...rows]
+}
+
 function agedStore(read: Read): Row[] {
   const lines = [
     ['a start after a crash, with a cold page cache (s)', 'aged-start', 'ready after'],
-    ['memory after that start (MiB)', 'aged-start', 'memory'],
+    ['largest memory until then (MiB)', 'aged-start', 'memory'],
     ['a backup (s)', 'aged-split', 'backup'],
     ['a restore (s)', 'aged-split', 'restore'],
     ['the outage for going from 16 shards to 64 (s)', 'aged-split', 'longest wait of a write'],
@@ -60,5 +96,6 @@ function simulatedGrowth(read: Read): Row[] {
 export const sizeTables = {
   'aged store': agedStore,
   growth,
+  memory,
   'simulated growth': simulatedGrowth,
 }

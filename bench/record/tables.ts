@@ -25,6 +25,8 @@ const scenes = [
   ['backlog-1', 'Node: a backlog, 1 slot'],
   ['backlog-10', 'Node: 10 slots'],
   ['backlog-100', 'Node: 100 slots'],
+  ['processes-1', 'Node: a backlog, 1 job process'],
+  ['processes-4', 'Node: 4 job processes'],
   ['python-enqueue', 'Python: enqueue in a loop'],
   ['python-result', 'Python: await each result'],
   ['python-backlog', 'Python: a backlog, 4 processes'],
@@ -32,7 +34,7 @@ const scenes = [
 
 const costLines: readonly Line[] = [
   ['CPU per task (µs)', 'CPU nodes until at rest'],
-  ['memory (MiB)', 'memory'],
+  ['largest memory (MiB)', 'memory'],
 ]
 
 const latencyLines: readonly Line[] = [
@@ -83,8 +85,8 @@ const headline: BuildTable = (read) => {
     )
   const atMidnight = (label: string, figure: string): Row => {
     const sides = ['bullmq-always', 'schedd', 'bullmq-replicas']
-    const cells = sides.map((side) => showMedian(convertFor(label, read('midnight', figure, side))))
-    return [label, '', ...cells]
+    const all = [read('midnight-1', figure), ...sides.map((side) => read('midnight', figure, side))]
+    return [label, ...all.map((series) => showMedian(convertFor(label, series)))]
   }
   const steadyRate = (step: StepName): string => showMedian(read(step, 'capacity'))
   const toCustomers = ['schedd', 'bullmq-always'].map((side) =>
@@ -110,7 +112,7 @@ const headline: BuildTable = (read) => {
     ],
     atMidnight('p99 delay when 200,000 plain webhooks are due at once (s)', 'dispatch delay p99'),
     atMidnight('p99 of creations during that peak (ms)', 'creation p99 during the peak'),
-    atMidnight('memory of all processes after that peak (MiB)', 'memory'),
+    atMidnight('largest memory of all processes, without a limit (MiB)', 'memory'),
   ]
 }
 
@@ -172,7 +174,16 @@ export const tables: Readonly<Record<string, BuildTable>> = {
     ],
     [...peakLines, ['connections opened per host', 'connections for each host']],
   ),
-  'plain peak': tabulate(besideBullMq('midnight'), plainPeakLines),
+  'plain peak': tabulate(
+    [
+      ['one node', 'midnight-1'],
+      ['one node, 1 GiB', 'midnight-1-1GiB'],
+      ['one node, 768 MiB', 'midnight-1-768MiB'],
+      ['three nodes, 512 MiB each', 'midnight-3-512MiB'],
+      ...besideBullMq('midnight'),
+    ],
+    plainPeakLines,
+  ),
   'simulated peak': tabulate(
     [['three simulated machines', 'simulated-midnight', 'burst of midnight, 3/16/10']],
     [
