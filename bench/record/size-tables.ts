@@ -30,14 +30,17 @@ const memoryLoads = [
   ['200,000 plain tasks a minute', 'sustained', 1],
 ] as const
 
-/** The memory is that of the worse pass, because a machine must have room for it. */
+function takeWorst(series: Series): Series {
+  return { ...series, values: [Math.max(...series.values.filter(Number.isFinite))] }
+}
+
+/** The figures are those of the worse pass, because a machine must be sized for it. */
 function memory(read: Read): Row[] {
   const rows = memoryLoads.map(([load, step, nodes, setting]): Row => {
-    const largest = read(step, 'memory of the largest process')
-    const worst = { ...largest, values: [Math.max(...largest.values.filter(Number.isFinite))] }
+    const largest = takeWorst(read(step, 'memory of the largest process'))
     const delay = read(step, step === 'sustained' ? 'minute 2: delay p99' : 'dispatch delay p99')
-    const shownDelay = showMedian(inSeconds(delay), { atMost: 30 })
-    return [load, nodes, setting ?? 'not set', showMedian(worst), shownDelay]
+    const shownDelay = showMedian(inSeconds(takeWorst(delay)), { atMost: 30 })
+    return [load, nodes, setting ?? 'not set', showMedian(largest), shownDelay]
   })
   const header = ['load', 'nodes', '`node.memory`', 'most that a node took (MiB)', 'p99 delay (s)']
   return [header, ...rows]

@@ -112,7 +112,7 @@ const headline: BuildTable = (read) => {
     ],
     atMidnight('p99 delay when 200,000 plain webhooks are due at once (s)', 'dispatch delay p99'),
     atMidnight('p99 of creations during that peak (ms)', 'creation p99 during the peak'),
-    atMidnight('largest memory of all processes, without a limit (MiB)', 'memory'),
+    atMidnight('memory of all processes in that peak, without a limit (MiB)', 'memory'),
   ]
 }
 
