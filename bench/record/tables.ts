@@ -98,7 +98,7 @@ const headline: BuildTable = (read) => {
     ['jobs run per second with 1 slot', ...rates('backlog-1')],
     ['the same with 100 slots', ...rates('backlog-100')],
     [
-      'webhooks per second to 3,000 HTTPS hosts, while 99 % of calls take under 100 ms',
+      'steady webhooks per second to 3,000 HTTPS hosts, with an API p99 under 100 ms',
       steadyRate('steady-realistic'),
       '',
       steadyRate('steady-realistic-3'),
@@ -112,7 +112,7 @@ const headline: BuildTable = (read) => {
     ],
     atMidnight('p99 delay when 200,000 plain webhooks are due at once (s)', 'dispatch delay p99'),
     atMidnight('p99 of creations during that peak (ms)', 'creation p99 during the peak'),
-    atMidnight('memory of all processes in that peak, without a limit (MiB)', 'memory'),
+    atMidnight('memory of all processes in that peak, if not limited (MiB)', 'memory'),
   ]
 }
 
