@@ -88,7 +88,7 @@ const headline: BuildTable = (read) => {
     const all = [read('midnight-1', figure), ...sides.map((side) => read('midnight', figure, side))]
     return [label, ...all.map((series) => showMedian(convertFor(label, series)))]
   }
-  const steadyRate = (step: StepName): string => showMedian(read(step, 'capacity'))
+  const steadyRate = (step: StepName): string => showSpread(read(step, 'capacity'))
   const toCustomers = ['schedd', 'bullmq-always'].map((side) =>
     showMedian(inSeconds(read('realistic-50', 'dispatch delay p99', side))),
   )
