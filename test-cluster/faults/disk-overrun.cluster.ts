@@ -4,16 +4,18 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync } from 'node:fs'
+import { mkdtempSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { clientFor, clusterFor, within } from '../rig/cluster-fixture.ts'
 import { mountDisk } from '../rig/small-disk.ts'
 
-const diskMib = 32
-/** Together, the producers have more data under way than the disk can hold. */
-const producerCount = 24
+const diskMib = 16
+/** A node keeps an eighth of its disk as a margin, so it still accepts work with this much. */
+const freeBytes = 2.75 * 2 ** 20
+/** These tasks go in one request, so no check of the disk can come between them. */
+const largeBatch = { count: 19, payloadBytes: 200_000 }
 const later = { worker: { handler: 'work' }, delayMs: 86_400_000 }
 
 test('known fault: a fast producer stops a node with a small disk, which loses nothing', async (t) => {
@@ -28,22 +30,24 @@ test('known fault: a fast producer stops a node with a small disk, which loses n
   const producer = clientFor(t, cluster, {
     deadlineMs: 60_000,
     retry: { attemptsMax: 1 },
-    batch: { inFlightMax: 100 },
+    batch: { bytesMax: 4_000_000 },
   })
   const acknowledged: string[] = []
   /** Returns whether the node has accepted the whole batch. */
-  const createBatch = async (): Promise<boolean> => {
-    const tasks = Array.from({ length: 10 }, () => ({ ...later, payload: randomBytes(200_000) }))
+  const createBatch = async ({ count, payloadBytes }: typeof largeBatch): Promise<boolean> => {
+    const tasks = Array.from({ length: count }, () => ({
+      ...later,
+      payload: randomBytes(payloadBytes),
+    }))
     const accepted = (await producer.batchCreateTasks(tasks)).filter(({ error }) => !error)
     acknowledged.push(...accepted.map(({ taskId }) => taskId))
     return accepted.length === tasks.length
   }
-  assert.ok(await createBatch())
+  assert.ok(await createBatch({ count: 50, payloadBytes: 100 }))
 
-  const produceUntilError = async (): Promise<void> => {
-    while (await createBatch());
-  }
-  await Promise.all(Array.from({ length: producerCount }, produceUntilError))
+  const { bavail, bsize } = statfsSync(disk)
+  writeFileSync(join(disk, 'ballast'), Buffer.alloc(bavail * bsize - freeBytes))
+  await createBatch(largeBatch)
   const fatal = await within(60_000, 'the stop of the node', node.event('fatal'))
   assert.match(String(fatal['error']), /no space left|disk is full/i)
   assert.equal(await node.ended(), 1)
