@@ -22,7 +22,9 @@ test("a host's own limit follows its newest attempt, and binds no other namespac
     await Promise.all(reports)
   }
   // From its second response on, a connection takes the next attempt without becoming idle.
-  await answer(send(5, 5))
+  const opening = send(5, 5)
+  assert.equal(executor.connections.count, 5, "the host's limit replaces the node's")
+  await answer(opening)
   const first = send(10, 5)
   assert.equal(executor.connections.count, 5)
   const second = send(2, 10)

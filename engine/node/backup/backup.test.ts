@@ -163,8 +163,8 @@ test('a backup with a missing or damaged manifest is not valid (BACKUP-2, BACKUP
   await completeBackup(storeAt(location), { ...begun, completedMs: 8, parts })
   const path = join(location, backupId, 'manifest.json')
   const text = readFileSync(path, 'utf8')
-  writeFileSync(path, text.replace('"shards":2', '"shards":1'))
-  await assert.rejects(restore(t, location), { code: 'BACKUP_DAMAGED' })
+  writeFileSync(path, text.replace('"completedMs":8', '"completedMs":9'))
+  await assert.rejects(restore(t, location), { code: 'BACKUP_DAMAGED', message: /its checksum/ })
 })
 
 test('an intact part that does not match the manifest is detected', async (t) => {
