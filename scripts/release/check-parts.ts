@@ -24,7 +24,8 @@ export function listParts(options: {
     const slice = `${at + 1}/${mutantSliceCount}`
     return {
       name: `mutants-${at + 1}`,
-      command: npmRun('mutants', '--slice', slice, '--jobs', String(jobs)),
+      // A wider search for a surviving mutant takes hours, and would hold up the other parts.
+      command: npmRun('mutants', '--reach', 'record', '--slice', slice, '--jobs', String(jobs)),
     }
   })
   return [
