@@ -23,6 +23,8 @@ interface Table {
 const graceMs = 1_000
 /** A pass that keeps its slot is always slower than this. Others are so only by chance. */
 const slowMs = 0.9 * graceMs
+/** If a job without steps frees its slot this soon, the machine was not stalling at that time. */
+const quickMs = slowMs / 3
 const copyCount = 3
 const day = { seconds: 86_400 }
 const retryPolicy = { maxAttempts: 2, minBackoff: day, maxBackoff: day }
@@ -36,6 +38,30 @@ const run = (name: string, more: object = {}): Instruction => ({
 })
 const sleep = (name: string, ms = endlessMs): Instruction => ({ type: 'sleep', name, ms })
 const signal = (name: string): Instruction => ({ type: 'signal', name, ms: endlessMs })
+
+/** The time from a job's last event to the beginning of the next job. */
+interface Gap {
+  readonly taskId: string
+  readonly ms: number
+}
+
+const isControl = ({ taskId }: Gap): boolean => taskId.startsWith('control')
+
+function measureGaps(events: readonly TimedEvent[]): Gap[] {
+  const begins = events.filter(({ type }) => type === 'begin')
+  return begins.slice(0, -1).map(({ taskId }, at) => {
+    const nextMs = begins[at + 1]?.atMs ?? 0
+    const last = events.findLast((one) => one.taskId === taskId && one.atMs <= nextMs)
+    return { taskId, ms: nextMs - (last?.atMs ?? 0) }
+  })
+}
+
+/** On a busy machine every gap is long, so one counts only if the controls around it were quick. */
+function hasQuickNeighbours(gaps: readonly Gap[], gap: Gap): boolean {
+  const at = gaps.indexOf(gap)
+  const around = [gaps.slice(0, at).findLast(isControl), gaps.slice(at).find(isControl)]
+  return around.every((control) => control === undefined || control.ms < quickMs)
+}
 
 export class TimedScenes {
   readonly #table: Table
@@ -67,26 +93,29 @@ export class TimedScenes {
     }
     // The shapes take turns, so that one stall of the machine does not hit all copies of a shape.
     for (let at = 0; at < copyCount; at += 1) {
-      for (const [shape, program] of Object.entries(shapes))
+      for (const [shape, program] of Object.entries(shapes)) {
         await this.#enqueue(`${shape}-${at}`, program)
+        await this.#enqueue(`control-${shape}-${at}`, [])
+      }
     }
-    await this.#enqueue('last', [])
+    await this.#enqueue('control-last', [])
     startWorker()
-    const passCount = Object.keys(shapes).length * copyCount + 1
-    const listBegins = (): TimedEvent[] => events.filter(({ type }) => type === 'begin')
-    await this.#waitUntil('all jobs begin', () => listBegins().length >= passCount)
+    const passCount = Object.keys(shapes).length * copyCount
+    const countBegins = (): number => events.filter(({ type }) => type === 'begin').length
+    await this.#waitUntil('all jobs begin', () => countBegins() > 2 * passCount)
 
-    const begins = listBegins()
-    const slow = begins.slice(0, -1).filter(({ taskId }, at) => {
-      const nextMs = begins[at + 1]?.atMs ?? 0
-      const last = events.findLast((one) => one.taskId === taskId && one.atMs <= nextMs)
-      return nextMs - (last?.atMs ?? 0) >= slowMs
-    })
+    const gaps = measureGaps(events)
+    const slow = gaps.filter((gap) => !isControl(gap) && gap.ms >= slowMs)
+    const blamed = slow.filter((gap) => hasQuickNeighbours(gaps, gap))
+    const seen = gaps.map(({ taskId, ms }) => `${taskId} ${Math.round(ms)} ms`).join(', ')
     for (const shape of Object.keys(shapes)) {
-      const slowCount = slow.filter(({ taskId }) => taskId.startsWith(shape)).length
-      ledger.check(slowCount < copyCount, `CLIENT-60: each pass of ${shape} keeps its slot`)
+      const count = (some: Gap[]): number =>
+        some.filter(({ taskId }) => taskId.startsWith(shape)).length
+      const isKept = count(slow) === copyCount && count(blamed) > 0
+      ledger.check(!isKept, `CLIENT-60: each pass of ${shape} keeps its slot: ${seen}`)
     }
-    ledger.check(slow.length <= passCount / 3, `CLIENT-60: ${slow.length} passes keep their slots`)
+    const isRare = blamed.length <= passCount / 3
+    ledger.check(isRare, `CLIENT-60: ${blamed.length} passes keep their slots: ${seen}`)
   }
 
   /** Requires a replay to wait for a branch that begins while the handler goes on, or halts. */
