@@ -26,6 +26,8 @@ const slowMs = 0.9 * graceMs
 /** If a job without steps frees its slot this soon, the machine was not stalling at that time. */
 const quickMs = slowMs / 3
 const copyCount = 3
+/** The first scene runs 25 jobs in one slot, and on a busy disk each can take over a second. */
+const waitMsMax = 60_000
 const day = { seconds: 86_400 }
 const retryPolicy = { maxAttempts: 2, minBackoff: day, maxBackoff: day }
 
@@ -196,6 +198,6 @@ export class TimedScenes {
   }
 
   async #waitUntil(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    await eventually(what, async () => (await holds()) || 'not yet')
+    await eventually(what, async () => (await holds()) || 'not yet', { timeoutMs: waitMsMax })
   }
 }
