@@ -27,7 +27,7 @@ import { withFolderLock } from '../servers/tool-cache.ts'
 import { LateAnswers } from './late-answers.ts'
 import { type PassEvent, StepLedger } from './ledger.ts'
 import { Operator, type Pace, type Stage } from './operator.ts'
-import { type TimedEvent, TimedScenes } from './timed-scenes.ts'
+import { type TimedEvent, TimedScenes, waitMsMax } from './timed-scenes.ts'
 
 const rootCount = 10
 const pace: Pace = {
@@ -149,7 +149,8 @@ async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promis
   const steady = startWorker(longLeaseSeconds)
   await operator.enqueueRoots(rootCount)
   await operator.debounce()
-  await eventually('a job runs', () => Promise.resolve(ledger.listPasses()[0] ?? 'not yet'))
+  const findPass = async () => ledger.listPasses()[0] ?? 'not yet'
+  await eventually('a job runs', findPass, { timeoutMs: waitMsMax })
   await operator.debounce()
   try {
     await operator.heal()

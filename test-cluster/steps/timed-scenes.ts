@@ -26,8 +26,8 @@ const slowMs = 0.9 * graceMs
 /** If a job without steps frees its slot this soon, the machine was not stalling at that time. */
 const quickMs = slowMs / 3
 const copyCount = 3
-/** The first scene runs 25 jobs in one slot, and on a busy disk each can take over a second. */
-const waitMsMax = 60_000
+/** A wait may include a worker's start, which takes over 30 s if it gets a twentieth of a core. */
+export const waitMsMax = 120_000
 const day = { seconds: 86_400 }
 const retryPolicy = { maxAttempts: 2, minBackoff: day, maxBackoff: day }
 
