@@ -124,6 +124,17 @@ test('LIMIT-10: tasks that have waited for their host start in a pass that a bur
   assert.equal(countRunning('waited'), connectionCount)
 })
 
+test('LIMIT-10: a task that has waited for its host also starts behind an urgent burst', async (t) => {
+  const { create, runPass, countRunning, end, replica } = await startLeader(t)
+  await create('waited', connectionCount + 1)
+  while (countRunning('waited') === 0 || replica.due.readyCount > 0) await runPass()
+  end('waited')
+  // The burst is sorted first, and its last task uses up the pass's budget.
+  await create('burst', connectionCount + 4, { priority: 9 })
+  await runPass()
+  assert.deepEqual([countRunning('burst'), countRunning('waited')], [connectionCount, 1])
+})
+
 test('PEAK-9: a task that falls due just after an entry waits for the next, with later ones', async (t) => {
   const { create, runPass, countRunning, clock } = await startLeader(t)
   for (const ms of [5, 6, 8]) await create(`at${ms}`, 1, { fireAtMs: clock.wallMs() + ms })
