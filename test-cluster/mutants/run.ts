@@ -18,6 +18,12 @@ export interface Limits {
 
 export const limitsDefault: Limits = { runMsMax: 240_000, heapMibMax: 2_000 }
 
+/**
+ * A test with real processes may wait three minutes for a condition. Its limit must be longer, or
+ * the mutant would time out before that check has failed.
+ */
+const clusterTimeFactor = 3
+
 const hook = new URL('./hook.ts', import.meta.url).href
 const outputCharsMax = 1 << 22
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -48,12 +54,9 @@ export async function run(
     // A detector that is killed cannot clean up, so its temporary files go into our folder.
     TMPDIR: folder,
   }
+  const msMax = limits.runMsMax * (detector.whole.endsWith('.cluster.ts') ? clusterTimeFactor : 1)
   try {
-    const ended = await runProcess(
-      buildNodeArguments(detector, limits.runMsMax / 2),
-      env,
-      limits.runMsMax,
-    )
+    const ended = await runProcess(buildNodeArguments(detector, msMax / 2), env, msMax)
     const log = mutant === undefined ? undefined : readFileSync(logFile, 'utf8').split('\n')
     return classifyRun({ ...ended, log })
   } finally {
