@@ -91,7 +91,7 @@ interface Fixture extends SoloShard {
   readonly executor: NodeExecutor
   readonly session: ExecutorSession
   /** Intercepts each answer. Returning false drops the answer. */
-  onAnswer: (answer: unknown) => boolean
+  onAnswer: (answer: unknown) => boolean | Promise<boolean>
   /** How many results the leader rejects as overloaded. */
   refusals: number
   /** How many of the next reports the network loses. */
@@ -156,7 +156,7 @@ async function start(t: TestContext): Promise<Fixture> {
       }
       const body = encodeAnswer(await answerLocally(local, request, timeoutMs))
       const answer = await decodeAnswer(body, () => assert.fail('every record fits'))
-      if (request.name === 'steal' && !fixture.onAnswer(answer)) {
+      if (request.name === 'steal' && !(await fixture.onAnswer(answer))) {
         throw new SchedulerError('OUTCOME_UNKNOWN', 'the answer was lost')
       }
       return answer
@@ -380,16 +380,22 @@ test('a stolen task does not start if this node has released its lease meanwhile
   const fixture = await start(t)
   const { elsewhere, session, task } = fixture
   await createTasks(fixture, ['a'])
-  let leads = true
-  fixture.onAnswer = () => {
-    // Release the task's current lease, as the node's own scheduler would.
+  let isAnswered = false
+  fixture.onAnswer = async () => {
+    if (isAnswered) return true
+    // Release the task's current lease, as the node's own scheduler would. The answer arrives only
+    // once that is recorded, because the session remembers the lease until then.
     const { number, lease } = task('a')
-    if (leads) session.releaseLease(number, lease?.token ?? 0)
-    leads = false
+    session.releaseLease(number, lease?.token ?? 0)
+    await until(
+      () => task('a').state === 'RETRYING' && !session.isRunning(number, lease?.token ?? 0),
+    )
+    isAnswered = true
     return true
   }
   hear(fixture)
-  await until(() => !leads && task('a').state === 'RETRYING')
+  await until(() => isAnswered)
+  await nextTurn()
   assert.equal(elsewhere.started.length, 0)
 })
 
