@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import type { Clock } from '#base/clock'
 import type { Executor } from '#engine/delivery/attempt'
 import { SchedulerError } from '#engine/kernel/errors'
-import { forecastWatchLimits } from '#engine/api/forecast/forecast-watch'
+import { ForecastWatch, forecastWatchLimits } from '#engine/api/forecast/forecast-watch'
 import type { ShardReplica } from '#engine/shard/replica'
 import { VirtualCluster } from './virtual-cluster.ts'
 import { buildReport } from './receivers.ts'
@@ -75,8 +75,9 @@ function sceneOf(nodeCount: number, shardCount = 1) {
 
 const briefly = { retention: duration(60_000) }
 
-test('retention and the forecast wait for the end of a peak, and then catch up', async () => {
+test('retention and the forecast wait for the end of a peak, and then catch up', async (t) => {
   const { seen, cluster, replicas, create, live, storedCounts } = sceneOf(1)
+  const { mock: forecasts } = t.mock.method(ForecastWatch.prototype, 'round')
   await live(async () => {
     const queue = { queueId: 'few', retention: { maxCount: '1' } }
     await cluster.call('QueueService/CreateQueue', { queue })
@@ -86,11 +87,15 @@ test('retention and the forecast wait for the end of a peak, and then catch up',
     const [replica] = replicas()
     assert.ok(replica !== undefined && replica.background.load.defers('interruptible'))
     const { appliedIndex } = replica
+    forecasts.resetCalls()
     await cluster.until(due + 11)
+    assert.equal(forecasts.callCount(), 0, 'a forecast ran in the peak')
     assert.ok(replica.machine.taskCount > taskCount + 300)
     const entryCount = replica.appliedIndex - appliedIndex
-    assert.ok(entryCount < 600, `removals that wait cause no entries: ${entryCount}`)
+    // Attempts end ten times a second, and each such round needs one entry.
+    assert.ok(entryCount < 200, `removals that wait cause no entries: ${entryCount}`)
     await cluster.until(due + 30)
+    assert.equal(forecasts.callCount(), 1)
     assert.equal(seen.size, taskCount + 400)
     assert.deepEqual(storedCounts(), [taskCount + 1])
     assert.equal(replica.machine.dirtyCount, 0)
