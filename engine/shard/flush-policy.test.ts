@@ -77,6 +77,13 @@ test('a state that a quota is counted from stays recent in a peak', () => {
 
 const taskCount = eventsPerRow + 500
 
+/** The clock stands still, so a flush that rested would never end. This wait has a time limit. */
+async function flush({ replica }: DrivenReplica): Promise<void> {
+  let isFlushed = false
+  void replica.waitUntilFlushed().then(() => (isFlushed = true))
+  await until(() => isFlushed)
+}
+
 /** A replica whose stored tasks have all just started, a second late. */
 async function inPeak(t: TestContext) {
   const clock = new FrozenClock()
@@ -90,7 +97,7 @@ async function inPeak(t: TestContext) {
     keys.map((key) => ({ type: 'CreateTask', key, definition, requestHash: 0 })),
   )
   await driven.follow(log)
-  await driven.replica.waitUntilFlushed()
+  await flush(driven)
   clock.pass(1_000)
   append(log, [
     { type: 'AdvanceClock', clockMs: clock.wallMs(), sparesSessions: false },
@@ -137,7 +144,7 @@ test('a background flush rests between its slices, until a caller waits for it',
   driven.startBackgroundWork()
   await until(() => rests.callCount() >= 2)
   const restCount = rests.callCount()
-  await driven.replica.waitUntilFlushed()
+  await flush(driven)
   assert.ok(
     rests.callCount() <= restCount + 2 && restCount < taskCount / 200,
     `${rests.callCount()}`,
