@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { Coordinator } from '#engine/dispatch/coordinator/coordinator'
 import { WorkStealingSource } from '#engine/dispatch/executors/work-stealing'
+import { AskingTasks } from '#engine/dispatch/limits/asking-tasks'
 import { permitLimits } from '#engine/dispatch/coordinator/permit-calls'
 import { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -142,7 +143,7 @@ test('tasks without limits wait only once for a coordinator that has gone silent
     await scene.awaitArrivals('t', 400)
   }))
 
-test('a task does not pass an earlier one of its key that has a permit and waits for a slot', () => {
+test('a task does not pass an earlier one of its key that has a permit and waits for a slot', (t) => {
   const keyCount = 20
   const answer = (url: string) => ({ delayMs: url.includes('slow') ? 20_000 : 50 })
   const options = { ...oneNode, shards: 1, webhook: { concurrency: keyCount + 2 }, answer }
@@ -159,10 +160,14 @@ test('a task does not pass an earlier one of its key that has a permit and waits
       updateMask: { paths: ['default_key_limit'] },
     })
     await scene.pass(0.02)
+    const { mock: added } = t.mock.method(AskingTasks.prototype, 'add')
     await scene.createTasks('t-late', keyCount, (at) => ofCustomer(keyCount - 1 - at))
     const requests = await scene.awaitArrivals('t', 2 * keyCount)
     for (const [first] of Map.groupBy(requests, ({ url }) => url).values())
       assert.match(first?.taskId ?? '', /early/)
+    // Nor does the later task take a slot and ask, only to be sent to its line.
+    const keys = added.calls.flatMap(({ arguments: [tasks] }) => tasks.map(({ key }) => key))
+    assert.deepEqual(keys, [...new Set(keys)])
   })
 })
 

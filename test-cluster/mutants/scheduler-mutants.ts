@@ -131,7 +131,7 @@ export const schedulerMutants: readonly Mutant[] = [
     file: 'engine/dispatch/limits/shard-limits.ts',
     find: 'permits.held.hasReturnedTask(scope) ||',
     replace: '',
-    effect: "on a full node, a key's tasks start out of order",
+    effect: 'on a full node, a task takes a slot and asks in vain',
   },
   {
     id: 'key-deaf-to-throttling',

@@ -266,7 +266,8 @@ test('a slow host ends nobody; nor does the time before the wait (LIMIT-11)', as
   await settle(fixture)
   clock.pass(60_000)
   await settle(fixture)
-  assert.equal(task(fixture, 'slow-0099').state, 'PENDING')
+  for (const id of ids('slow', 100).slice(perHostMax))
+    assert.match(task(fixture, id).state, /PENDING|RUNNING/, id)
   // These tasks are already past their maximum age on arrival, for example because of a pause.
   await create(fixture, ids('dead', 100), { ...agedBy(10_000), fireAtMs: clock.wallMs() - 20_000 })
   await stayDead(fixture, 'dead', 8_000)
