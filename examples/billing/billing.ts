@@ -34,9 +34,9 @@ export function billing(shop: Shop) {
       log.info('charged', { invoice })
       return { invoice }
     },
-    async onFailure({ customer }, failure) {
-      // Do not suspend for a charge that was skipped, for example while the schedule was paused.
-      if (failure.state === 'FAILED') await shop.suspend(customer, failure.message)
+    async onFailure(input, failure) {
+      // A charge that was skipped, as in a paused schedule, has no input and suspends nobody.
+      if (failure.state === 'FAILED') await shop.suspend(input.customer, failure.message)
     },
   })
 

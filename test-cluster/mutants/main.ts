@@ -3,7 +3,7 @@
 // first, and then the others, cheapest first.
 //   --reach <word>   How widely to search: record, folder, quick (no real processes) or far.
 //   --by <detector>  A test file, or `simulation`, to try instead of the recorded detector.
-//   --seconds <n>    The time limit for one detector.
+//   --seconds <n>    The time limit for one detector. A cluster test gets three times as long.
 //   --jobs <n>       The number of mutants to test concurrently. The default is 1.
 //   --slice <i/n>    Tests only the i-th of n equal parts, so that a long run can be divided.
 //   --write          Records each mutant's detector in noticed-by.json.

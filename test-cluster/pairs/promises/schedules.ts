@@ -111,7 +111,7 @@ export const schedulePromises: readonly ManualPromise[] = [
   },
   {
     name: 'pauses',
-    cites: ['docs/guides/schedules.md', 'its occurrences are skipped unless you resume'],
+    cites: ['docs/guides/schedules.md', 'its occurrences are skipped unless you run'],
     judge: onlyForSchedules(function* (h) {
       const { c, event } = h
       const own = findAutomaticPauses(h)

@@ -135,7 +135,7 @@ export const startPromises: readonly ManualPromise[] = [
   },
   {
     name: 'limits',
-    cites: ['docs/guides/queues.md', 'Limits apply to the whole cluster and hold while'],
+    cites: ['docs/guides/queues.md', 'Limits apply to the whole cluster and hold during'],
     *judge({ c, deliveries }) {
       for (const [at, { from }] of deliveries.entries()) {
         if (c.limit.endsWith('concurrency')) {
