@@ -96,7 +96,7 @@ npm run bench -- everyday [scene…] [options]
 "everyday" compares one and three nodes with BullMQ, Celery and Graphile Worker. Each of its scenes
 is also a name: ${sceneNames.join(', ')}
 
-  --nodes 3|1        nodes of the cluster (default 3)
+  --nodes 3|1        nodes of the cluster (default 3); "everyday" ignores it, so name only a scene
   --memory AMOUNT    node.memory of each node, such as 1GiB; with --against, in both versions
   --tasks N          instead of what the scenario says
   --realistic        midnight, steady, sustained, cold-hosts: a secured cluster calls HTTPS hosts
