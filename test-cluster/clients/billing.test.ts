@@ -28,11 +28,13 @@ async function open(t: TestContext, isDeclined: (day: string) => boolean = () =>
     mail: (_customer, text) => note(text),
     suspend: (customer, reason) => note(`${customer} suspended: ${reason}`),
   })
-  await schedd.work(app, { onHandlerError() {} })
+  const errors = new Set<string>()
+  await schedd.work(app, { onHandlerError: (error) => void errors.add(String(error)) })
   const trialEnd = new Date('2030-01-24T00:00:00Z')
   const ada = { customer: 'ada', cents: 900, day: 31, timeZone: 'Europe/Berlin', trialEnd }
   await subscribe(ada)
-  return { clock: schedd.clock, client: schedd.client, events, keys, ada, subscribe, churn }
+  const { clock, client } = schedd
+  return { clock, client, events, errors, keys, ada, subscribe, churn }
 }
 
 const reminder = '01-21T00 Your trial ends on 2030-01-24.'
@@ -59,13 +61,15 @@ test('a card that stays declined is tried four times under one key, then suspend
 })
 
 test('a churn ends the dunning, and a paused month suspends nobody', async (t) => {
-  const { clock, client, events, churn } = await open(t, () => true)
+  const { clock, client, events, errors, churn } = await open(t, () => true)
   await client.schedules.pause('charge-ada', { until: '2030-02-10T00:00:00Z' })
   await clock.advanceTo('2030-03-02T00:00:00Z')
   await churn('ada')
   await churn('ada')
   await clock.advance('60d')
   assert.deepEqual(events, [reminder, '02-28T08 declined', '03-01T08 declined'])
+  // The failure handler gets no input for the skipped month, and must not throw for that.
+  assert.deepEqual([...errors], ['Error: no funds'])
 })
 
 test('who churns in the trial and comes back gets one reminder, and the new price', async (t) => {
