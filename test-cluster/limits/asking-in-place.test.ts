@@ -167,6 +167,7 @@ test('a task does not pass an earlier one of its key that has a permit and waits
       assert.match(first?.taskId ?? '', /early/)
     // Nor does the later task take a slot and ask, only to be sent to its line.
     const keys = added.calls.flatMap(({ arguments: [tasks] }) => tasks.map(({ key }) => key))
+    assert.ok(keys.length > 0)
     assert.deepEqual(keys, [...new Set(keys)])
   })
 })

@@ -266,8 +266,9 @@ test('a slow host ends nobody; nor does the time before the wait (LIMIT-11)', as
   await settle(fixture)
   clock.pass(60_000)
   await settle(fixture)
-  for (const id of ids('slow', 100).slice(perHostMax))
-    assert.match(task(fixture, id).state, /PENDING|RUNNING/, id)
+  const waited = ids('slow', 100).slice(perHostMax)
+  for (const id of waited) assert.match(task(fixture, id).state, /PENDING|RUNNING/, id)
+  assert.ok(waited.some((id) => task(fixture, id).state === 'PENDING'))
   // These tasks are already past their maximum age on arrival, for example because of a pause.
   await create(fixture, ids('dead', 100), { ...agedBy(10_000), fireAtMs: clock.wallMs() - 20_000 })
   await stayDead(fixture, 'dead', 8_000)
