@@ -157,7 +157,10 @@ export interface JobItem<Input> {
   readonly context: JobContext
 }
 
-/** Handles a job's final failure. It runs as a separate task, which is retried if it throws. */
+/**
+ * Handles a job's final failure. It runs as a separate task, which is retried if it throws. A run
+ * that a schedule has skipped has no input, so check `failure.state` before you read the input.
+ */
 export type FailureHandler<Input> = (
   input: Input,
   failure: JobFailed,
