@@ -111,7 +111,7 @@ export const schedulePromises: readonly ManualPromise[] = [
   },
   {
     name: 'pauses',
-    cites: ['docs/guides/schedules.md', 'its occurrences are skipped unless you run'],
+    cites: ['docs/guides/schedules.md', 'is paused, its occurrences are skipped'],
     judge: onlyForSchedules(function* (h) {
       const { c, event } = h
       const own = findAutomaticPauses(h)
