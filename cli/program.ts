@@ -105,7 +105,7 @@ export async function loadProgramFor(words: readonly string[]): Promise<Command>
 /** Drops the global options that stand before the command, together with their values. */
 function skipGlobalOptions(words: readonly string[]): readonly string[] {
   const { options } = buildProgram([])
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const [flag = '', value] = words[at]?.split('=') ?? []
     const option = options.find(({ short, long }) => flag === short || flag === long)
     if (option === undefined || flag === '--version') return words.slice(at)

@@ -41,14 +41,7 @@ export interface Group<Name extends PropertyKey = string> {
 
 /** A folded part of a form. Each form has its own title for it. */
 export type Section =
-  | 'times'
-  | 'request'
-  | 'timing'
-  | 'retries'
-  | 'keys'
-  | 'about'
-  | 'retention'
-  | 'advanced'
+  'times' | 'request' | 'timing' | 'retries' | 'keys' | 'about' | 'retention' | 'advanced'
 
 /** How users write a value whose type alone does not say it. */
 export type Syntax =

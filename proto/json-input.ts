@@ -13,12 +13,7 @@ import { readChoice, type Reading, quoteInput } from './read/index.ts'
 import { findType } from './schema-types.ts'
 
 export type JsonValue =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly JsonValue[]
-  | { readonly [key: string]: JsonValue }
+  null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue }
 
 export interface JsonProblem {
   readonly field: string

@@ -50,7 +50,7 @@ export class SortedSets {
   /** Returns the first id that does not sort before this time and number, or `noId`. */
   findFrom(root: number, time: number, number: number): number {
     let found = noId
-    for (let id = root; id !== noId; ) {
+    for (let id = root; id !== noId;) {
       const isBefore = this.compare(id, time, number) < 0
       if (!isBefore) found = id
       id = (isBefore ? this.#right : this.#left).get(id)

@@ -51,7 +51,7 @@ export class ShardRecords {
     for (let i = first; i < schedules.count; i += shardCount)
       yield this.inventSchedule(`${schedules.prefix}${i}`)
     let due = first
-    for (let i = first; i < shape.history || due < tasks.count; ) {
+    for (let i = first; i < shape.history || due < tasks.count;) {
       const atMs = stoppedMs - weekMs + Math.floor((weekMs * (i + due)) / (total + 2 * shardCount))
       if (due < tasks.count && due * shape.history <= i * tasks.count) {
         yield this.inventWebhook(

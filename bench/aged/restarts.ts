@@ -124,7 +124,7 @@ async function runBacklog(lab: Lab, options: ScenarioOptions): Promise<ScenarioR
 
 /** The use of the CPU cannot tell this, because a busy machine makes a node look idle. */
 async function waitUntilSorted(lab: Lab): Promise<void> {
-  for (let calmCount = 0; calmCount < 2; ) {
+  for (let calmCount = 0; calmCount < 2;) {
     await pause(2_500)
     // A node that is sorting may be too slow to answer.
     const sortingCount = await lab.metric('backlog_sorting_shards').catch(() => 1)

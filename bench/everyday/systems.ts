@@ -85,7 +85,7 @@ function wrapServers(
 /** Waits until a server uses under a tenth of a core. Redis may still be rewriting its log. */
 async function waitUntilIdle(pid: number): Promise<void> {
   const checkMs = 300
-  for (let usedMs = checkMs; usedMs >= checkMs / 10; ) {
+  for (let usedMs = checkMs; usedMs >= checkMs / 10;) {
     const beforeMs = totalMs(readTreeUsage(pid))
     await pause(checkMs)
     usedMs = totalMs(readTreeUsage(pid)) - beforeMs

@@ -34,7 +34,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   let [held, failed] = [0, Infinity]
   let step = resolution
   let best: ScenarioResult | undefined
-  for (let perSecond = options.rate ?? (options.smoke ? 50 : 500); ; ) {
+  for (let perSecond = options.rate ?? (options.smoke ? 50 : 500); ;) {
     const { holds, result } = await measureRate(subject, options, urls, perSecond)
     const seen = result.figures.map(formatFigure).join('; ')
     console.log(`  ${perSecond} a second ${holds ? 'holds' : 'fails'}: ${seen}`)

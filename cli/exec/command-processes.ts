@@ -48,7 +48,7 @@ export class CommandProcesses {
     if (all.length === 0) return
     // A child may begin a session of its own, as under `su` or `setsid -w`.
     const sessionOf = new Map(all.map(({ pid, session }) => [pid, session]))
-    for (let count = 0; count < this.sessions.size; ) {
+    for (let count = 0; count < this.sessions.size;) {
       count = this.sessions.size
       for (const { parent, session } of all) {
         if (this.sessions.has(sessionOf.get(parent) ?? -1)) this.sessions.add(session)

@@ -18,12 +18,7 @@ import { parseJsonNodes } from './json-nodes.ts'
 import { Aliases } from './yaml-aliases.ts'
 
 export type Value =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly Value[]
-  | { readonly [name: string]: Value }
+  null | boolean | number | string | readonly Value[] | { readonly [name: string]: Value }
 
 /** The type expected at a path, which decides whether `1.10` is a number or a string. */
 export type MeantAt = (path: readonly string[]) => 'text' | 'json' | 'value'

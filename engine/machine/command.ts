@@ -659,11 +659,7 @@ export type RefusalCode =
 
 /** Why a signal is too late. All causes but the first concern a wait that has timed out. */
 export type LateSignalCause =
-  | 'JOB_ENDED'
-  | 'STEP_BEGAN'
-  | 'NOT_DEAD'
-  | 'OTHER_FAILURE'
-  | 'NOT_FINALIZED'
+  'JOB_ENDED' | 'STEP_BEGAN' | 'NOT_DEAD' | 'OTHER_FAILURE' | 'NOT_FINALIZED'
 
 /** Which rule of steps a command would break. */
 export type StepFault =

@@ -44,7 +44,7 @@ export class EarlierDays {
     const days = this.#days
     // Times beyond the range can move into it.
     const listedUntilMs = this.#startOf(this.#findWorkingDayAfter(days.toLocalDay(untilMs)))
-    for (let day = days.toLocalDay(fromMs); ; ) {
+    for (let day = days.toLocalDay(fromMs); ;) {
       const sources = this.#isWorking(day) ? [day, ...this.#listSourcesAfter(day, listed)] : []
       const runMs = Math.min(...sources.map((source) => this.#place(source, day, fromMs, listed)))
       if (runMs !== Infinity) return runMs

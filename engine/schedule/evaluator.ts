@@ -268,7 +268,7 @@ export class Evaluator {
     })
     const look = this.createWindow(untilMs, searchBudget)
     let timeMs = this.days.leavesOut ? this.findNextListed(fromMs - 1, look) : undefined
-    for (let left = limit; timeMs !== undefined && timeMs < untilMs && left > 0; ) {
+    for (let left = limit; timeMs !== undefined && timeMs < untilMs && left > 0;) {
       if (this.days.isLeftOut(this.days.toLocalDay(timeMs))) {
         skipped.push({ timeMs, reason: 'CALENDAR' })
         left -= 1

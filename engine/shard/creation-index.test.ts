@@ -58,7 +58,7 @@ async function open(t: TestContext): Promise<DrivenReplica> {
 async function newestOf({ store, replica }: DrivenReplica, namespace: string) {
   const source = { group: soloRaftGroup, store, machine: replica.machine }
   const found: string[] = []
-  for (let before = 0; ; ) {
+  for (let before = 0; ;) {
     const query = { namespace, filter: {}, before, limit: 300, scanMax: 400 }
     const { tasks, next, isUnordered } = await findNewest(source, query, () =>
       replica.waitUntilFlushed(),

@@ -60,7 +60,7 @@ async function search(replicas: DrivenReplica[], filter: TaskFilter) {
 
 async function listNewest(driven: DrivenReplica, filter: TaskFilter) {
   const result = { found: [] as string[], scanned: 0 }
-  for (let before: number | undefined = 0; before !== undefined; ) {
+  for (let before: number | undefined = 0; before !== undefined;) {
     const written = () => driven.replica.waitUntilFlushed()
     const page = await findNewest(sourceOf(driven), { ...bounds, filter, before }, written)
     result.found.push(...page.tasks.map(({ key }) => key))

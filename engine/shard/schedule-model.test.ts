@@ -349,7 +349,7 @@ function fatesOf(world: World): Map<number, string> {
     else {
       const { evaluator } = timesOf({ ...world.schedule, spec: run.times })
       const times: number[] = []
-      for (let timeMs = run.firstMissedMs - 1; times.length <= run.missedCount; ) {
+      for (let timeMs = run.firstMissedMs - 1; times.length <= run.missedCount;) {
         timeMs = evaluator.next(timeMs) ?? assert.fail('a range has its times')
         times.push(timeMs)
       }

@@ -107,7 +107,7 @@ export async function encodeChanges(
   const maySplit = (stored.shard.level ?? 0) >= shardsSince.largeWrites
   const overflow = maySplit ? new LargeWrite(store, group, batch) : undefined
   const to = { batch, overflow, group, format, stored, due, terms, dead }
-  for (let from = 0; from < changes.length; ) {
+  for (let from = 0; from < changes.length;) {
     from += encodeSlice(to, changes.slice(from, from + changesPerSlice))
     if (overflow !== undefined && overflow.partBytes > 0) await overflow.writePart()
     if (from < changes.length) await nextSlice()

@@ -11,11 +11,7 @@ export type ProposeResult =
 
 /** Why a proposal was not appended. Only one membership change may be pending at a time. */
 export type ProposeRefusal =
-  | 'notLeader'
-  | 'transferring'
-  | 'uncommittedLimit'
-  | 'membershipPending'
-  | 'membershipInvalid'
+  'notLeader' | 'transferring' | 'uncommittedLimit' | 'membershipPending' | 'membershipInvalid'
 
 export type ReadIndexResult =
   | { readonly ok: true; readonly requestId: number }

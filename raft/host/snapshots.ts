@@ -146,7 +146,7 @@ export class SnapshotMover {
   ): Promise<boolean> {
     let reached = 0
     let first: number | undefined = 0
-    for (let fruitless = 0; fruitless < fruitlessResumesMax && isUseful(); ) {
+    for (let fruitless = 0; fruitless < fruitlessResumesMax && isUseful();) {
       // Send nothing while the progress is unknown: starting over would discard the staged chunks.
       if (first !== undefined) {
         const stream = { ...head, first, chunks: read(first) }

@@ -64,8 +64,7 @@ export interface Attempts {
 }
 
 export type Decision =
-  | { readonly type: 'giveUp' }
-  | { readonly type: 'retry'; readonly afterMs: number }
+  { readonly type: 'giveUp' } | { readonly type: 'retry'; readonly afterMs: number }
 
 const giveUp: Decision = { type: 'giveUp' }
 

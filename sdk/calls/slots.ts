@@ -33,7 +33,7 @@ export class Slots {
 
   release(parts: number): void {
     this.free += parts
-    for (let next = this.queue[0]; next !== undefined && next.parts <= this.free; ) {
+    for (let next = this.queue[0]; next !== undefined && next.parts <= this.free;) {
       this.queue.shift()
       this.repeated = Math.max(0, this.repeated - 1)
       this.free -= next.parts

@@ -5,8 +5,7 @@ import { createReceiver, type Receiver, type ReceiverOptions } from '../receiver
 
 /** Either the options, or a function that returns them and is called on the first request. */
 export type OptionsOr<Options, Arguments extends unknown[] = []> =
-  | Options
-  | ((...given: Arguments) => Options | Promise<Options>)
+  Options | ((...given: Arguments) => Options | Promise<Options>)
 
 /** Concurrent first requests share one receiver. After a failure, the next request tries again. */
 export function lazyReceiver<Context, Arguments extends unknown[]>(

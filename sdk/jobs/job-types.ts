@@ -76,8 +76,7 @@ export interface JobDigest<Input, Wait = Duration> {
  * `code`. An error also matches through its `cause`.
  */
 export type RetryOn =
-  | readonly (string | (abstract new (...args: never) => unknown))[]
-  | ((error: unknown) => boolean)
+  readonly (string | (abstract new (...args: never) => unknown))[] | ((error: unknown) => boolean)
 
 /** The options that an application can set for all its jobs. */
 export interface JobDefaults extends Omit<TaskOptions, 'concurrencyKey'> {

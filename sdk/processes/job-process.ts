@@ -143,7 +143,7 @@ function createMirror(attempt: string): OutputMirror {
 function send(message: ToWorker): void {
   const packed = packMessage(message)
   try {
-    for (let at = 0; at < packed.length; ) at += writeSync(toWorkerFd, packed, at)
+    for (let at = 0; at < packed.length;) at += writeSync(toWorkerFd, packed, at)
   } catch {
     killOwnGroup()
   }

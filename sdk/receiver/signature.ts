@@ -30,11 +30,7 @@ export interface VerifiedWebhook {
 }
 
 export type SignatureFault =
-  | 'HEADER_MISSING'
-  | 'HEADER_MALFORMED'
-  | 'TOO_OLD'
-  | 'TOO_NEW'
-  | 'NO_MATCH'
+  'HEADER_MISSING' | 'HEADER_MALFORMED' | 'TOO_OLD' | 'TOO_NEW' | 'NO_MATCH'
 
 /** The error for a request that fails verification, and so must not be trusted. */
 export class SignatureError extends Error {

@@ -46,7 +46,7 @@ export async function* followTaskLog(
   taskId: string,
   options: TaskLogOptions,
 ): AsyncGenerator<TaskLog, void, undefined> {
-  for (let cursor = options.cursor ?? '', ended = false; !ended; ) {
+  for (let cursor = options.cursor ?? '', ended = false; !ended;) {
     const read = (): Promise<TaskLog> => readTaskLog(calls, taskId, { ...options, cursor }, pollMs)
     const log = await retryThroughOutages(read, { signal: options.signal })
     if (log.cursor !== cursor || log.ended) yield log

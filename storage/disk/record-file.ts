@@ -58,7 +58,7 @@ function readFileOrEmpty(path: string): Buffer {
 
 function parseRecords(bytes: Buffer): Uint8Array[] {
   const records: Uint8Array[] = []
-  for (let at = 0; at + headBytes < bytes.length; ) {
+  for (let at = 0; at + headBytes < bytes.length;) {
     const end = at + headBytes + bytes.readUInt32BE(at)
     const record = bytes.subarray(at + headBytes, end)
     // Zeros, as a power loss leaves them, would pass as an empty record.

@@ -262,7 +262,7 @@ async function checkTables(
   const report = { tables: 0, bytes: 0 }
   const readNext = (): Promise<TableFile | undefined> =>
     readAhead(directory, tables.next().value ?? undefined, buffers[report.tables % 2 === 0 ? 0 : 1])
-  for (let coming = readNext(); ; ) {
+  for (let coming = readNext(); ;) {
     const table = await coming
     if (table === undefined) return report
     report.tables += 1

@@ -175,10 +175,7 @@ export function drawRot(prng: Prng, history: RotPlace, kind: RotKind): Rot {
 // ------------------------------------------------------------------------------------------- judge
 
 export type RotOutcome =
-  | 'whole'
-  | 'some groups damaged'
-  | 'all groups damaged'
-  | 'fresh rounds lost'
+  'whole' | 'some groups damaged' | 'all groups damaged' | 'fresh rounds lost'
 
 /** Opens the damaged log once, and throws if data was lost or changed unnoticed. */
 export async function judgeStart(history: LogHistory, rot: Rot): Promise<RotOutcome> {

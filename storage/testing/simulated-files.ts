@@ -75,7 +75,7 @@ export function loseSectors(prng: Prng): CrashPolicy {
     },
     data: ({ position, bytes }) => {
       const kept: [number, number][] = []
-      for (let from = 0; from < bytes.length; ) {
+      for (let from = 0; from < bytes.length;) {
         const until = Math.min(bytes.length, from + sectorBytes - ((position + from) % sectorBytes))
         if (prng.chance({ numerator: 1, denominator: 2 })) kept.push([from, until])
         from = until

@@ -54,7 +54,7 @@ class FileWindow {
       if (this.#onUnreadable === undefined || !isLost(error)) throw error
     }
     bytes.fill(0)
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const until = Math.min(bytes.length, at + pageBytes - ((from + at) % pageBytes))
       const page = bytes.subarray(at, until)
       try {

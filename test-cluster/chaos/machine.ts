@@ -145,7 +145,7 @@ const serialOf = (name: string): number =>
 /** Undoes the writes in a journal in reverse order, and returns their number. */
 function undo(path: string, journal: Buffer): number {
   const records: { readonly offset: number; readonly size: number; readonly bytes: Buffer }[] = []
-  for (let at = 0; at < journal.length; ) {
+  for (let at = 0; at < journal.length;) {
     const [offset, length, size] = [0, 1, 2].map((i) =>
       Number(journal.readBigInt64LE(at + i * numberBytes)),
     ) as [number, number, number]

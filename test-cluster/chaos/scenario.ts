@@ -12,13 +12,7 @@ import type { Direction, LinkSettings } from './network.ts'
  * rest. A zone or a host means all its nodes.
  */
 export type Who =
-  | number
-  | 'leader'
-  | 'other'
-  | 'all'
-  | 'majority'
-  | `zone ${string}`
-  | `host ${string}`
+  number | 'leader' | 'other' | 'all' | 'majority' | `zone ${string}` | `host ${string}`
 
 export type Fault =
   /** Kills the node with SIGKILL, and restarts it when the fault ends. */

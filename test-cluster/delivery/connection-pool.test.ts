@@ -109,7 +109,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
     const fates = Array.from({ length: attemptsMax }, () => random.pick(['trouble', 'calm']))
     if (attemptsMax === 1) onceOnly.add(task)
     let needsNewConnection = false
-    for (let attempt = 1; attempt <= attemptsMax; ) {
+    for (let attempt = 1; attempt <= attemptsMax;) {
       const url = `https://${host}:${hosts.port}/${task}/${fates[attempt - 1]}`
       const isRepeatable = attempt < attemptsMax
       const ended = await report(

@@ -47,7 +47,7 @@ async function* generateBulkCommands(
   const toCommand = (task: TaskRecord) => commandFor(task, request, run.model.nowMs)
   const scan = { list, order, needsChange: (task: TaskRecord) => toCommand(task) !== undefined }
   let count = 0
-  for (let cursor: string | undefined = ''; cursor !== undefined; ) {
+  for (let cursor: string | undefined = ''; cursor !== undefined;) {
     const { records, skipped = 0, nextAfterId } = await listInOrder(scan, cursor)
     for (const command of records.flatMap((record) => toCommand(record) ?? [])) {
       yield [defined(run.model.find(command.key), 'the model has the task'), command]

@@ -32,7 +32,7 @@ const batchEveryMs = 130
 
 /** Creates tasks until one is refused, and returns how many were accepted. */
 async function createUntilRefused(client: SchedulerClient): Promise<number> {
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const tasks = Array.from({ length: 20 }, () => ({ ...later, payload: randomBytes(20_000) }))
     const created = client.batchCreateTasks(tasks).catch((error: Error) => [{ error }])
     const [results] = await Promise.all([created, delay(batchEveryMs)])

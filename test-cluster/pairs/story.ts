@@ -159,7 +159,7 @@ class Scenario {
     const isOpen = (): boolean => this.kept.some(({ endTime }) => !endTime)
     // A paused schedule ends only when it is resumed, which may be long after its last run.
     let resumedAt = 0
-    for (let isAtRest = false; !isAtRest && cluster.now < timetable.latest; ) {
+    for (let isAtRest = false; !isAtRest && cluster.now < timetable.latest;) {
       const read = await cluster.callWithRetries('ScheduleService/GetSchedule', { scheduleId })
       const { state, stats } = (read instanceof SchedulerError ? null : read.schedule) ?? {}
       const hasMore = stripEnumPrefix(state) === 'PAUSED' || (stats?.bufferedCount ?? 0) > 0

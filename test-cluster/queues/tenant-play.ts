@@ -332,7 +332,7 @@ export class TenantPlayer {
       for (const tenant of wave) await this.#lift(tenant)
       await this.#awaitStarts(({ tenant }) => wave.includes(tenant))
     }
-    for (const lastMs = stage.nowMs + drainMsMax; await this.#describeShortages(); ) {
+    for (const lastMs = stage.nowMs + drainMsMax; await this.#describeShortages();) {
       if (stage.nowMs > lastMs) return this.#report('problem', lastMs, 'a shortage never ends')
       await stage.sim.pause(promptMs)
     }

@@ -119,7 +119,7 @@ function parseHead(head: string): ParsedHead {
   const pathEnd = head.indexOf(' ', space + 1)
   request.method = head.slice(0, space)
   request.path = head.slice(space + 1, pathEnd)
-  for (let at = head.indexOf('\r\n', pathEnd); at !== -1; ) {
+  for (let at = head.indexOf('\r\n', pathEnd); at !== -1;) {
     const from = at + 2
     at = head.indexOf('\r\n', from)
     const colon = head.indexOf(':', from)

@@ -49,7 +49,7 @@ export function write(address: string, call: string, body: object): Promise<Json
 /** Reads all pages of a list and merges them into one response. */
 export async function askAll(address: string, call: string): Promise<JsonObject> {
   const whole: Record<string, Json> = {}
-  for (let token = ''; ; ) {
+  for (let token = ''; ;) {
     const page = await ask(
       address,
       token === '' ? call : `${call}${querySeparator(call)}pageToken=${token}`,

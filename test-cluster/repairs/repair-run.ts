@@ -234,7 +234,7 @@ export class RepairRun {
       ['BulkRerunTasks', { states: ['TASK_STATE_FAILED'] }],
       ['RedriveDeadLetters', {}],
     ] as const)
-    for (let before: Snapshot = new Map(); listChanges(before, this.#now).length > 0; ) {
+    for (let before: Snapshot = new Map(); listChanges(before, this.#now).length > 0;) {
       before = this.#now
       this.history.push(`the recovery calls ${repair[0]} and BulkRunTasks`)
       for (const [method, filter] of [repair, ['BulkRunTasks', {}] as const]) {

@@ -115,7 +115,7 @@ export class World {
   /** Runs all tasks that are due, and returns how many attempts that took. */
   async work({ isHealthy }: { readonly isHealthy: boolean }): Promise<number> {
     const poll = { workerId: 'worker', queues, maxTasks: 100, wait: '0.3s' }
-    for (let count = 0; ; ) {
+    for (let count = 0; ;) {
       const { assignments = [] } = await this.node.call('LeaseTasks', poll)
       if (assignments.length === 0) return count
       count += assignments.length

@@ -60,7 +60,7 @@ test('an old backlog of webhooks and jobs drains without blocking', () =>
     const drain = async (): Promise<void> => {
       await scene.call('ResumeQueue', { queueId: 'default' })
       const poll = { queues: ['default'], workerId: 'w', maxTasks: 50, wait: seconds(5) }
-      for (let left = count; left > 0; ) {
+      for (let left = count; left > 0;) {
         const { assignments } = await scene.call('LeaseTasks', poll)
         assert.ok(assignments.length > 0)
         left -= assignments.length

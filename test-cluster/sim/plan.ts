@@ -134,13 +134,7 @@ export const extraKinds = ['lines', 'takeovers', 'tenants'] as const
 const limitRuns = 21
 /** `large groups` is not drawn: it takes thousands of tasks and over a minute. */
 export type ExtraKind =
-  | (typeof extraKinds)[number]
-  | 'limits'
-  | 'groups'
-  | 'large groups'
-  | 'digests'
-  | 'edits'
-  | 'jobs'
+  (typeof extraKinds)[number] | 'limits' | 'groups' | 'large groups' | 'digests' | 'edits' | 'jobs'
 
 function chooseExtraWorkload(seed: number): ExtraKind | '' {
   if (seed % limitRuns === 2) return 'limits'

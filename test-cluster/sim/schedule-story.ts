@@ -16,12 +16,7 @@ export type Rule =
     }
 
 export type Overlap =
-  | 'SKIP'
-  | 'BUFFER_ONE'
-  | 'BUFFER_ALL'
-  | 'CANCEL_OTHER'
-  | 'TERMINATE_OTHER'
-  | 'ALLOW_ALL'
+  'SKIP' | 'BUFFER_ONE' | 'BUFFER_ALL' | 'CANCEL_OTHER' | 'TERMINATE_OTHER' | 'ALLOW_ALL'
 
 export type Catchup = 'SKIP' | 'ONCE' | 'ALL'
 

@@ -16,11 +16,7 @@ interface Process {
 
 /** `unmounted`: that node finds an empty folder of its own disk in place of the share. */
 export type LocationFault =
-  | 'none'
-  | 'down'
-  | 'slow'
-  | 'answersLost'
-  | { readonly unmounted: number }
+  'none' | 'down' | 'slow' | 'answersLost' | { readonly unmounted: number }
 
 export class VirtualLocation {
   readonly config = { location: '/share', every: '1d', keepLast: 99, continuous: true } as const

@@ -130,7 +130,7 @@ export class TimeDriver {
     const { clock, pump, writeCount, executor } = this.options
     const progress = (): number => writeCount() + executor.reportCount
     pump()
-    for (let quietRounds = 0; quietRounds < quietRoundsMin && this.stopReason === undefined; ) {
+    for (let quietRounds = 0; quietRounds < quietRoundsMin && this.stopReason === undefined;) {
       const before = progress()
       clock.fireShortTimers(delayMsMax)
       await clock.whenDrained()

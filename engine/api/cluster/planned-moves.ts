@@ -23,13 +23,13 @@ export function previewMoves(
     placement: state.placement.map((each, at) => (at === raftGroup - 1 ? nodes : each)),
   })
   const next = which === 'count' ? nextCorrection : nextMove
-  for (let move = which === 'leaders' ? undefined : next(state, isFit); move !== undefined; ) {
+  for (let move = which === 'leaders' ? undefined : next(state, isFit); move !== undefined;) {
     const { group, from, to, reason } = move
     found.push({ shardId: group, fromNodeId: from, toNodeId: to, leadership: false, reason })
     state = placed(group, placementAfterMove(state, move))
     move = next(state, isFit)
   }
-  for (let better = findLeaderChange(state, isFit); better !== undefined; ) {
+  for (let better = findLeaderChange(state, isFit); better !== undefined;) {
     const { group, node } = better
     const nodes = state.placement[group - 1] ?? []
     const reason = `node ${nodes[0]} leads more shards than node ${node}`

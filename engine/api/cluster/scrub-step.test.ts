@@ -24,7 +24,7 @@ async function run(scrub: (node: number, job: string) => Promise<ScrubState>) {
   const options = { onlyCounts: false, limit: 1, timeoutMs: 1 }
   const failures: PageResult['failures'][number][] = []
   let unchanged = 0
-  for (let cursor: string | undefined = ''; cursor !== undefined; ) {
+  for (let cursor: string | undefined = ''; cursor !== undefined;) {
     const page: PageResult = await step(request as never, cursor, options)
     failures.push(...page.failures)
     unchanged += page.unchanged

@@ -288,7 +288,7 @@ export async function listExistingResources(
     // are then never read.
     const page = { kind: 'schedule', namespace, filter: {}, stale: false } as const
     const bounds = { scanMax: schedulesPerRead, limit: schedulesPerRead }
-    for (let afterId = prefix; ; ) {
+    for (let afterId = prefix; ;) {
       const list = { ...page, ...bounds, afterId }
       const { schedules, nextAfterId } = await context.router.call(shard, 'list', list, deadlineMs)
       for (const schedule of schedules) {

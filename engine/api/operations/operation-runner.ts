@@ -338,7 +338,7 @@ export class OperationRunner {
   private async wait(checkpoint: Checkpoint, waitMs: number): Promise<void> {
     const { clock } = this.options
     const untilMs = clock.monotonicMs() + waitMs
-    for (let leftMs = waitMs; leftMs > 0; ) {
+    for (let leftMs = waitMs; leftMs > 0;) {
       if (!this.mayGoOn(checkpoint)) return
       await pause(clock, Math.min(leftMs, paceStepMs))
       leftMs = Math.min(leftMs - paceStepMs, untilMs - clock.monotonicMs())

@@ -51,7 +51,7 @@ export function findFirstMatches(
   query: Pick<ListRequest, 'kind' | 'namespace' | 'filter' | 'limit'>,
 ): Promise<ListAnswer[]> {
   return onEveryShard(context, call, async (shard, deadlineMs) => {
-    for (let afterId = ''; ; ) {
+    for (let afterId = ''; ;) {
       const list = { ...query, afterId, scanMax, stale: false }
       const page = await context.router.call(shard, 'list', list, deadlineMs)
       const hasMatch = page.tasks.length + page.schedules.length > 0

@@ -220,7 +220,7 @@ async function findTimesWithoutRun(
   const limit = operationLimits.pageMax
   const query = { kind: 'occurrence', namespace, filter: { scheduleId: id }, stale: false } as const
   // A shard lists the newest occurrences first, and its cursor is a nominal time.
-  for (let beforeMs = Math.max(...times) + 1; beforeMs > firstMs; ) {
+  for (let beforeMs = Math.max(...times) + 1; beforeMs > firstMs;) {
     const list = { ...query, afterId: String(beforeMs), scanMax: limit, limit }
     const page = await context.router.call(shard, 'list', list, deadlineOf(context, options))
     for (const task of page.tasks) {

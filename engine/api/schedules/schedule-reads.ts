@@ -265,7 +265,7 @@ function sortKey({ context }: ScheduleQuery, { by }: Order, schedule: ScheduleRe
 async function* scanAllShards(source: ScheduleQuery): AsyncGenerator<readonly Found[]> {
   let count = 0
   for (const shard of allShards(source.context)) {
-    for (let afterId: string | undefined = ''; afterId !== undefined; ) {
+    for (let afterId: string | undefined = ''; afterId !== undefined;) {
       const { found, cutAt }: Scanned = await scanPage(source, shard, afterId)
       count += found.length
       if (count > schedulesSortedMax) {

@@ -29,7 +29,7 @@ export async function cancelUnlistedRuns(
   const filter = { scheduleId: id, idPrefix, states }
   const list = { kind: 'task' as const, namespace, scanMax, limit: cancelledPerPage, filter }
   let cancelled = 0
-  for (let afterId: string | undefined = ''; afterId !== undefined; ) {
+  for (let afterId: string | undefined = ''; afterId !== undefined;) {
     const page: ListAnswer = await router.call(
       shard,
       'list',

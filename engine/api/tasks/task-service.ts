@@ -80,8 +80,7 @@ interface Creations {
 
 /** The created task, the existing task with the same dedupe key, or the reason for a refusal. */
 type Result =
-  | (Output<'BatchCreateTasksResult'> & { readonly deleted: boolean })
-  | { readonly error: unknown }
+  (Output<'BatchCreateTasksResult'> & { readonly deleted: boolean }) | { readonly error: unknown }
 
 /** Serves CreateTask. It also returns the task's id, which is known even if the task is gone. */
 export async function createTask(

@@ -230,7 +230,7 @@ export class NotificationFixture {
     const from = posted.length
     await this.cluster.pass(ms)
     await this.evaluate()
-    for (let known = -1; known < posted.length; ) {
+    for (let known = -1; known < posted.length;) {
       known = posted.length
       await this.dispatch()
     }

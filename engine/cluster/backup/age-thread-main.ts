@@ -6,8 +6,7 @@ import { Encrypter } from 'age-encryption'
 import { createDecrypter } from './age-decrypter.ts'
 
 export type AgeKeys =
-  | { readonly recipients: readonly string[] }
-  | { readonly identities: readonly string[] }
+  { readonly recipients: readonly string[] } | { readonly identities: readonly string[] }
 
 function transform(keys: AgeKeys, input: ReadableStream<Uint8Array>) {
   if ('recipients' in keys) {

@@ -64,7 +64,7 @@ export class ArchiveReader {
     }
     // Another replica may have filled a gap in a later segment, which makes skipped runs usable. So
     // repeat until a pass finds nothing new.
-    for (let count = -1; count < taken.size; ) {
+    for (let count = -1; count < taken.size;) {
       count = taken.size
       yield* this.readRunsWhere(take)
     }

@@ -66,7 +66,7 @@ export class S3Store implements BackupStore {
 
   async *read(backupId: string, name: string): AsyncGenerator<Uint8Array> {
     const key = this.toObjectKey(backupId, name)
-    for (let at = 0, size = 1; at < size; ) {
+    for (let at = 0, size = 1; at < size;) {
       const range = `bytes=${at}-${at + answerBytesMax - 1}`
       const workBytes = name.endsWith('.json') ? 0 : answerBytesMax
       const answer = await this.client
@@ -176,7 +176,7 @@ async function* splitIntoPieces(
   const piece = Buffer.allocUnsafe(Math.min(bytes, uploadPieceBytes))
   let filled = 0
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (filled === piece.length) {
         yield { body: piece, isLast: false }
         filled = 0

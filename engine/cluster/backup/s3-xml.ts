@@ -13,7 +13,7 @@ const entities: Readonly<Record<string, string>> = {
 export function findElements(xml: string, name: string): string[] {
   const [start, end] = [`<${name}>`, `</${name}>`]
   const found: string[] = []
-  for (let at = xml.indexOf(start); at !== -1; ) {
+  for (let at = xml.indexOf(start); at !== -1;) {
     const until = xml.indexOf(end, at)
     if (until === -1) break
     found.push(xml.slice(at + start.length, until))

@@ -44,7 +44,7 @@ test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-1
       const began = clusterOf(zones.slice(0, firsts), [])
       let state = clusterOf(zones, placeShards(began.nodes, shards, 3))
       let moves = 0
-      for (let move = nextMove(state, everybody); move !== undefined; ) {
+      for (let move = nextMove(state, everybody); move !== undefined;) {
         moves += 1
         assert.ok(moves <= 3 * shards * 3, 'they end')
         const before = zonesOf(state, state.placement[move.group - 1] ?? [])
@@ -56,7 +56,7 @@ test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-1
       }
       const possible = Math.min(3, new Set(zones).size)
       for (const nodes of state.placement) assert.equal(zonesOf(state, nodes), possible)
-      for (let next = findLeaderChange(state, everybody); next !== undefined; ) {
+      for (let next = findLeaderChange(state, everybody); next !== undefined;) {
         const { group, node } = next
         const others = (state.placement[group - 1] ?? []).filter((other) => other !== node)
         state = placed(state, group, [node, ...others])
@@ -113,7 +113,7 @@ test('an excess replica is removed from a down node first, from the leader last'
 
 test('a fourth node in a zone of its own gets its share', () => {
   let state: Topology = clusterOf([0, 1, 2, 3], placeShards(clusterOf([0, 1, 2], []).nodes, 16, 3))
-  for (let move = nextMove(state, everybody); move !== undefined; ) {
+  for (let move = nextMove(state, everybody); move !== undefined;) {
     state = placed(state, move.group, placementAfterMove(state, move))
     move = nextMove(state, everybody)
   }

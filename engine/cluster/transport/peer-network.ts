@@ -18,9 +18,7 @@ export type RemovalTombstone = 'removed' | 'replaced'
 
 /** A peer's response to a first ping, or undefined if it did not respond. */
 export type Introduction =
-  | 'known'
-  | { readonly refusal: string; readonly tombstone?: RemovalTombstone }
-  | undefined
+  'known' | { readonly refusal: string; readonly tombstone?: RemovalTombstone } | undefined
 
 export interface PeerAddress {
   readonly node: NodeId

@@ -9,8 +9,7 @@ export type OauthClient = Extract<CredentialMaterial, { type: 'oauth' }>
 
 /** A token, or why there is none. */
 export type TokenAnswer =
-  | { readonly token: string; readonly lifetimeMs: number }
-  | { readonly error: string }
+  { readonly token: string; readonly lifetimeMs: number } | { readonly error: string }
 
 interface Cached {
   readonly answer: Promise<TokenAnswer>

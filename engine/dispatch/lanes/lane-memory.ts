@@ -82,7 +82,7 @@ export class LaneMemory {
     for (let found = this.#byId.length - 1; found > noId; found -= 1) {
       const account = this.#byId[found]
       if (account === undefined || countLeft(account) === 0) continue
-      for (let id = lanes.places[found]?.lastId ?? noId; id !== noId && countLeft(account) > 0; ) {
+      for (let id = lanes.places[found]?.lastId ?? noId; id !== noId && countLeft(account) > 0;) {
         const previous = lanes.previous.get(id)
         if (this.#byId[id] === account) {
           counts.set(account, countLeft(account) - 1)

@@ -57,7 +57,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
   /** Plans the oldest calls until `bytesMax` is reached; the rest wait for the next entry. */
   plan(bytesMax: number, planCall: (call: Call, bytesLeft: number) => WorkPlan): WorkPlan[] {
     const plans: WorkPlan[] = []
-    for (let bytesLeft = bytesMax; bytesLeft > 0; ) {
+    for (let bytesLeft = bytesMax; bytesLeft > 0;) {
       const call = this.take()
       if (call === undefined) break
       const plan = planCall(call, bytesLeft)

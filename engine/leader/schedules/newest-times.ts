@@ -32,7 +32,7 @@ export function findNewestTimes(
   let enough = Infinity
   let few = 0
   let windowMs = Math.min(firstWindowMs, untilMs - fromMs)
-  for (let halvings = 0; halvings < halvingsMax; ) {
+  for (let halvings = 0; halvings < halvingsMax;) {
     const found = listTimes(evaluator, { ...wanted, fromMs: untilMs - windowMs }, looksMax)
     looks += found.looks
     if (found.isCut) {

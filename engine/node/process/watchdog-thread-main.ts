@@ -30,7 +30,7 @@ async function waitUntilStuck(): Promise<void> {
   let isAnswered = true
   parentPort?.on('message', () => (isAnswered = true))
   let lastCpuMs = readMainThreadCpuMs()
-  for (let busyMs = 0; busyMs < stuckAfterMs; ) {
+  for (let busyMs = 0; busyMs < stuckAfterMs;) {
     if (isAnswered) parentPort?.postMessage('ping', [])
     isAnswered = false
     await pause(systemClock, checkIntervalMs)

@@ -121,7 +121,7 @@ export function packEntry(atMs: number, proposed: readonly CommandFields[]): Pac
   out.byte(packedEntryFormat)
   out.compact(atMs)
   let shared: TaskDefinition | undefined
-  for (let at = 0; at < commands.length; ) {
+  for (let at = 0; at < commands.length;) {
     const command = commands[at] as Command
     if (!isPackable(command)) {
       let until = at + 1

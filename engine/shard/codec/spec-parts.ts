@@ -65,7 +65,7 @@ export function splitSpec(spec: Uint8Array): SpecParts {
     traceContext: undefined,
     hasRetryPolicy: false,
   }
-  for (const reader = protobuf.Reader.create(spec); reader.pos < reader.len; ) {
+  for (const reader = protobuf.Reader.create(spec); reader.pos < reader.len;) {
     const tag = reader.uint32()
     if (tag === tags.target) parts.webhook = findProtoField(reader.bytes(), tags.webhook)
     else if (tag === tags.payload) parts.payload = reader.bytes()
@@ -97,7 +97,7 @@ function decodeWebhookTarget(encoded: Uint8Array): WebhookTarget {
     responseBytesMax: 0,
     unsigned: false,
   }
-  for (const reader = protobuf.Reader.create(target.encoded); reader.pos < reader.len; ) {
+  for (const reader = protobuf.Reader.create(target.encoded); reader.pos < reader.len;) {
     const tag = reader.uint32()
     if (tag === tags.url) target.url = reader.string()
     else if (tag === toVarintTag(2)) target.method = reader.int32()
@@ -128,7 +128,7 @@ export function readSearchableFields(spec: Uint8Array): SearchableFields {
   return unlessMalformed(nothing, () => {
     let target = ''
     const labels: (readonly [string, string])[] = []
-    for (const reader = protobuf.Reader.create(spec); reader.pos < reader.len; ) {
+    for (const reader = protobuf.Reader.create(spec); reader.pos < reader.len;) {
       const tag = reader.uint32()
       if (tag === tags.target) target = readTargetName(reader.bytes())
       else if (tag === tags.labels) labels.push(readStringPair(reader.bytes()))

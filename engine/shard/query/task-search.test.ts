@@ -206,7 +206,7 @@ function matching(shard: SoloShard, namespace: string, filter: TaskFilter): Task
 /** Lists the tasks newest first, or returns undefined if the shard rejects the query. */
 async function newestOf(shard: SoloShard, asked: Omit<NewestQuery, 'before'>) {
   const found: string[] = []
-  for (let before = 0; ; ) {
+  for (let before = 0; ;) {
     const page = await findNewest(sourceOf(shard), { ...asked, before }, () =>
       shard.replica.waitUntilFlushed(),
     )

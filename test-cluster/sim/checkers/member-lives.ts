@@ -72,11 +72,7 @@ export class Life {
 
 /** The state in which a restart found a life. `torn` includes the write that was in progress. */
 export type Finding =
-  | 'whole'
-  | 'torn'
-  | 'named as damaged'
-  | 'lost since the durable-end marker'
-  | 'lost'
+  'whole' | 'torn' | 'named as damaged' | 'lost since the durable-end marker' | 'lost'
 
 export class MemberLives {
   private readonly current = new Map<NodeId, Map<RaftGroupId, Life>>()

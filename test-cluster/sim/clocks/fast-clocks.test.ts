@@ -37,7 +37,7 @@ class Story {
   }
 
   async pass(ms: number): Promise<void> {
-    for (const untilMs = this.scene.nowMs + ms; this.scene.nowMs < untilMs; ) {
+    for (const untilMs = this.scene.nowMs + ms; this.scene.nowMs < untilMs;) {
       if (!this.isWorkerAway) await this.work.poll()
       await this.scene.pass(1)
     }

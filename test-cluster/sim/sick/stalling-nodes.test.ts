@@ -44,7 +44,7 @@ function startWorker(scene: Scene, prng: Prng, hasFixedId: boolean): Set<string>
 }
 
 async function stallAtRandom(scene: Scene, prng: Prng, machine: VirtualMachine): Promise<void> {
-  for (const untilMs = scene.nowMs + stormSeconds * 1_000; scene.nowMs < untilMs; ) {
+  for (const untilMs = scene.nowMs + stormSeconds * 1_000; scene.nowMs < untilMs;) {
     assert.ok(!machine.process?.node?.health.aside.has('disk'), `${machine.name} blames its disk`)
     machine.pause()
     await scene.pass(prng.range(10, prng.pick([200, 200, 400, 400, 1_000, 3_500])) / 1_000)

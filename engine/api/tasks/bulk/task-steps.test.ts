@@ -58,7 +58,7 @@ async function start(t: TestContext): Promise<Bulk> {
   }
   const all: Bulk['all'] = async (kind, options) => {
     let [succeeded, unchanged] = [0, 0]
-    for (let cursor: string | undefined = ''; cursor !== undefined; ) {
+    for (let cursor: string | undefined = ''; cursor !== undefined;) {
       const done: PageResult = await page(kind, cursor, options)
       assert.deepEqual(done.failures, [])
       succeeded += done.succeeded

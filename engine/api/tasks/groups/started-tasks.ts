@@ -32,7 +32,7 @@ export async function* walkDescendants(
 ): AsyncGenerator<TaskRecord> {
   if (countChildren(task, stage) === 0) return
   const query = { task, shard: source.shard, stage, states: [], limit: operationLimits.pageMax }
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page = await readAwaited(source.context, { ...query, after }, source.call)
     for (const child of page.tasks) {
       yield child

@@ -138,7 +138,7 @@ export function explainLateSignals(
 function listCallsAbove(related: RelatedTasks, task: TaskRecord): Call[] {
   const calls: Call[] = []
   let reachesTask = true
-  for (let child: TaskRecord | undefined = task; child !== undefined; ) {
+  for (let child: TaskRecord | undefined = task; child !== undefined;) {
     const parent = parentOf(related, child)
     const isCalled = child.extra?.family?.link?.stage === 'called'
     reachesTask &&= isCalled && isSafeToRepeat(child)

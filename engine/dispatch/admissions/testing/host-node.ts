@@ -72,7 +72,7 @@ export class HostShard extends MemoryShard {
   /** Runs passes until no task is ready, and returns the ids of those that have started. */
   settle(): string[] {
     const started: string[] = []
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const pass = this.runPass()
       started.push(...pass.started)
       isLast = pass.started.length + pass.parkedCount === 0
