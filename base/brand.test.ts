@@ -9,8 +9,8 @@ import { memberId, memberNumberMax, type NodeId, nodeOf, memberNumberOf } from '
 const nodes = fc.integer({ min: 1, max: 8_191 }).map((id) => id as NodeId)
 const numbers = fc.nat(memberNumberMax)
 
-test('a member names its node and its number, and no two members are one', () => {
-  fc.assert(
+test('a member names its node and its number, and no two members are one', async () => {
+  await fc.assert(
     fc.property(nodes, numbers, nodes, numbers, (node, number, otherNode, otherNumber) => {
       const member = memberId(node, number)
       assert.equal(nodeOf(member), node)

@@ -6,7 +6,7 @@ import * as fc from '#fast-check'
 import { defined } from './assert.ts'
 import { Heap } from './heap.ts'
 
-test('a heap gives its items in order, however they were added, moved and removed', () => {
+test('a heap gives its items in order, however they were added, moved and removed', async () => {
   const steps = fc.array(fc.tuple(fc.nat(29), fc.option(fc.nat(50))), { minLength: 100 })
   const property = fc.property(steps, (changes) => {
     const items = Array.from({ length: 30 }, () => ({ rank: -1, heapIndex: -1 }))
@@ -23,5 +23,5 @@ test('a heap gives its items in order, however they were added, moved and remove
     }
     assert.equal(heap.size, 0)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

@@ -9,8 +9,8 @@ interface Member extends Linked<Member> {
   readonly id: number
 }
 
-test('members are in the order in which they came, whichever have left', () => {
-  fc.assert(
+test('members are in the order in which they came, whichever have left', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(4), { maxLength: 40, size: 'max' }), (toggled) => {
       const unlinked = { previous: undefined, next: undefined }
       const members = [0, 1, 2, 3, 4].map((id): Member => ({ id, ...unlinked }))

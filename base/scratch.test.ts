@@ -16,9 +16,9 @@ test('what is lent shows the bytes written so far, also after the space has grow
   assert.equal(scratch.lend(300_000).length, 300_000)
 })
 
-test('text is written as Node writes it', () => {
+test('text is written as Node writes it', async () => {
   const texts = fc.oneof(fc.string({ unit: 'binary' }), fc.string({ maxLength: 200, size: 'max' }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), texts, (start, rest) => {
       const text = start + rest
       const bytes = Buffer.alloc(2 + text.length * bytesPerCharMax)

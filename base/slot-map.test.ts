@@ -18,7 +18,7 @@ const step = fc.record({
   value: fc.string(),
 })
 
-test('it answers as a Map does', () => {
+test('it answers as a Map does', async () => {
   const run = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
     const map = new Map<number, string>()
     const slots = new SlotMap<number, string>()
@@ -39,7 +39,7 @@ test('it answers as a Map does', () => {
       assert.deepEqual([...slots.values()], [...map.values()])
     }
   })
-  fc.assert(run, { numRuns: 500 })
+  await fc.assert(run, { numRuns: 500 })
 })
 
 const sample: readonly number[] = Array.from({ length: 4_000 }, (_, i) => i + 0.5)

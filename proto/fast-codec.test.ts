@@ -24,12 +24,12 @@ function messagesOf(packageName: string): protobuf.Type[] {
 
 type Reference = MessageTypeDefinition<object, object>
 
-test('every message decodes to what proto-loader gives, and back (PROTO-2)', () => {
+test('every message decodes to what proto-loader gives, and back (PROTO-2)', async () => {
   for (const type of messagesOf('sched.v1')) {
     const reference = plain[`sched.v1.${type.name}`] as Reference
     const codec = apiCodecByFullName(`sched.v1.${type.name}`)
     const fromPart = createLoaderCodec(type)
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(type), (message) => {
         const bytes = reference.serialize(message)
         const expected = reference.deserialize(bytes)
@@ -150,9 +150,9 @@ describe('malformed bytes (PROTO-4)', () => {
     assert.throws(() => codec.decode(bytes), RangeError)
   })
 
-  test('any bytes are decoded or refused', () => {
+  test('any bytes are decoded or refused', async () => {
     const damage = fc.record({ at: fc.nat(whole.length - 1), to: fc.nat(255) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(damage, { minLength: 1, maxLength: 4 }), (places) => {
         const bytes = Buffer.from(whole)
         for (const { at, to } of places) bytes[at] = to
@@ -191,11 +191,11 @@ describe('internal messages', () => {
     assert.throws(() => codec.encode({ ...frame, sequence: 2 ** 53 }), TypeError)
   })
 
-  test('every message decodes to what protobufjs gives, and back', () => {
+  test('every message decodes to what protobufjs gives, and back', async () => {
     const asNumbers = { longs: Number, defaults: true, oneofs: true }
     for (const type of messagesOf('sched.internal.v1')) {
       const codec = internalCodec(type.name)
-      fc.assert(
+      await fc.assert(
         fc.property(messageArbitrary(type), (message) => {
           const reference = type.encode(type.fromObject(message)).finish()
           const expected = type.toObject(type.decode(reference), asNumbers)

@@ -9,7 +9,7 @@ import { fieldsExcept, mutableFields } from './field-set.ts'
 import { apiCodec, messageType } from './schema.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
 
-test('a field counts as set exactly if it is not what an empty message decodes to', () => {
+test('a field counts as set exactly if it is not what an empty message decodes to', async () => {
   // Between them, they have each kind of field.
   for (const name of ['TaskOverrides', 'RetryPolicy', 'DeadLetterPolicy'] as const) {
     const type = messageType(name)
@@ -24,7 +24,7 @@ test('a field counts as set exactly if it is not what an empty message decodes t
         const message = decode(encode(given))
         assert.equal(isAnySet(message), !isDeepStrictEqual(pick(message), unset), field)
       }
-      fc.assert(fc.property(messageArbitrary(type), agrees), { numRuns: 8 })
+      await fc.assert(fc.property(messageArbitrary(type), agrees), { numRuns: 8 })
     }
   }
   assert.equal(fieldsExcept('TaskOverrides', []).isAnySet({ priority: 0 }), true)

@@ -50,13 +50,13 @@ test('a task looks as it is documented', () => {
   assert.deepStrictEqual(back, apiCodec('Task').decode(apiCodec('Task').encode(golden.task)))
 })
 
-test('every message has the JSON that protobufjs gives it, and comes back from it as it was', () => {
+test('every message has the JSON that protobufjs gives it, and comes back from it as it was', async () => {
   const { nestedArray } = schemaRoot().lookup('sched.v1') as protobuf.Namespace
   for (const type of nestedArray) {
     if (!(type instanceof protobuf.Type)) continue
     const name = type.name as MessageName
     const codec = apiCodec(name)
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(type), (message) => {
         const text = JSON.stringify(toJson(name, message))
         assert.equal(text, protojson.toJsonString(type, type.decode(codec.encode(message))), name)

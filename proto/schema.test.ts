@@ -197,10 +197,10 @@ describe('tasks', () => {
     assert.deepEqual(spec.fieldsArray.map(shape), callers.map(shape))
   })
 
-  test("its bytes, followed by the server's fields, are the Task (PROTO-1)", () => {
+  test("its bytes, followed by the server's fields, are the Task (PROTO-1)", async () => {
     const codec = apiCodec('Task')
     const ofServer = { state: 'TASK_STATE_READY' as const, version: '3', attemptCount: 1 }
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(spec), (message) => {
         const stored = spec.encode(spec.fromObject(message)).finish()
         const whole = codec.decode(Buffer.concat([stored, codec.encode(ofServer)]))

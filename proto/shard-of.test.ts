@@ -50,14 +50,14 @@ function modelShard(namespace: string, id: string, shardCount: number): number {
   return Number(hash % BigInt(shardCount)) + 1
 }
 
-test('any text is hashed as its UTF-8 bytes, lone surrogates as U+FFFD (PROTO-5)', () => {
+test('any text is hashed as its UTF-8 bytes, lone surrogates as U+FFFD (PROTO-5)', async () => {
   const units = fc.array(fc.integer({ min: 0, max: 0xffff }), { maxLength: 12 })
   const text = fc.oneof(
     fc.string(),
     fc.string({ unit: 'binary' }),
     units.map((codes) => String.fromCharCode(...codes)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, fc.integer({ min: 1, max: 4096 }), (namespace, id, shardCount) => {
       assert.equal(shardOf(namespace, id, shardCount), modelShard(namespace, id, shardCount))
     }),
@@ -82,10 +82,10 @@ test('a shard count that is none is refused', () => {
   }
 })
 
-test('an id that is made for a shard is on it, and begins as asked', () => {
+test('an id that is made for a shard is on it, and begins as asked', async () => {
   const alphabet = '0123456789ABCDEFGHJKMNPQRSTVWXYZ'
   const counts = fc.integer({ min: 1, max: 64 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.uuid(), counts, fc.nat(), (namespace, head, shardCount, n) => {
       const shard = (n % shardCount) + 1
       const id = idOnShard(namespace, head, { shard, shardCount, alphabet })

@@ -44,7 +44,7 @@ test('what the client adds to a job never makes it invalid', async (t) => {
   const sync = job('sync', { input, run: (given) => given, onFailure() {} })
   await application({ name: 'crm', jobs: [sync], client }).declare()
   await fc.assert(
-    fc.asyncProperty(undeclared, options, async (others, own) => {
+    fc.property(undeclared, options, async (others, own) => {
       const record = { id: '7', ...others }
       const { id } = await sync.enqueue(record, own)
       const stored = await client.getTask(id)

@@ -17,7 +17,7 @@ test('bash reads every word back as it was', async (t) => {
     fc.constantFrom(...`'"\\$\`!*?~#&|;<>(){}[]= \n\t\r\u001b\u202e-aé😀`.split(/(?:)/u)),
     fc.string({ maxLength: 1 }),
   )
-  const words = fc.sample(fc.string({ unit }), { numRuns: 2_000 })
+  const words = await fc.sample(fc.string({ unit }), { numRuns: 2_000 })
   const script = `printf '%s\\0' ${words.map(quoteForShell).join(' ')}`
   assert.doesNotMatch(script, /(?!\n)[\p{Cc}\p{Bidi_Control}]/u)
   const output = execFileSync(bash, ['--norc'], { input: script, encoding: 'utf8' })

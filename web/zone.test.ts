@@ -19,7 +19,7 @@ test('a time is read in the display zone, unless it has an offset', () => {
   }
 })
 
-test('what a field shows is read back as the same time, and no text throws', () => {
+test('what a field shows is read back as the same time, and no text throws', async () => {
   showUtc(true)
   const property = fc.property(
     fc.integer({ min: 0, max: 2 ** 32 }),
@@ -30,5 +30,5 @@ test('what a field shows is read back as the same time, and no text throws', () 
       return parseInstant(editableTime(ms)) === new Date(ms).toISOString()
     },
   )
-  fc.assert(property)
+  await fc.assert(property)
 })

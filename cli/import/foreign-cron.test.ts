@@ -34,16 +34,16 @@ const runs = { numRuns: 150 }
 const ofCroner = (text: string, options: object): number[] =>
   new Cron(text, { utcOffset: 0, ...options }).nextRuns(timesCount, new Date(fromMs)).map(Number)
 
-test('IMPORT-1: a crontab has the times that croner finds', () => {
+test('IMPORT-1: a crontab has the times that croner finds', async () => {
   const property = fc.property(fiveFields, (fields) => {
     const domAndDow = [fields[2], fields[4]].some((one) => one.startsWith('*'))
     const text = fields.join(' ')
     assert.deepEqual(ours(text, dialects.vixie), ofCroner(text, { domAndDow }))
   })
-  fc.assert(property, runs)
+  await fc.assert(property, runs)
 })
 
-test('a pattern of BullMQ has the times that its own parser finds', () => {
+test('a pattern of BullMQ has the times that its own parser finds', async () => {
   const property = fc.property(fiveFields, (fields) => {
     const text = fields.join(' ')
     const parsed = CronExpressionParser.parse(text, { tz: 'UTC', currentDate: new Date(fromMs) })
@@ -52,7 +52,7 @@ test('a pattern of BullMQ has the times that its own parser finds', () => {
       parsed.take(timesCount).map((at) => at.getTime()),
     )
   })
-  fc.assert(property, runs)
+  await fc.assert(property, runs)
 })
 
 test('a step in the hours of BullMQ meets a change of clocks as in its own parser', () => {

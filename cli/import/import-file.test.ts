@@ -451,7 +451,7 @@ test('text from the file stays text in comments and values', () => {
   ])
 })
 
-test('a damaged file is imported as valid resources or refused, and never crashes', () => {
+test('a damaged file is imported as valid resources or refused, and never crashes', async () => {
   const files = [
     ...sources.map((one) => [one, samples[one]] as const),
     ['quartz', quartzTable] as const,
@@ -482,5 +482,5 @@ test('a damaged file is imported as valid resources or refused, and never crashe
       }
     },
   )
-  fc.assert(property, { numRuns: 150 })
+  await fc.assert(property, { numRuns: 150 })
 })

@@ -84,9 +84,9 @@ test('times read the same in every format', () => {
   assert.match(formatTime(text, 'local', 0), /^2027-0[12]-\d\d \d\d:\d\d:\d\d$/)
 })
 
-test('a printed duration is short, and never longer than the true one', () => {
+test('a printed duration is short, and never longer than the true one', async () => {
   // Readers take a formatted duration as a lower bound.
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 1e12 }), (ms) => {
       const text = formatDuration(ms)
       const shown = parseDuration(text, 'text')

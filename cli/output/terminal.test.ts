@@ -38,7 +38,7 @@ test('OUTPUT-3: piped data is exact', () => {
   assert.deepEqual(written('stdout', false, bytes), bytes)
 })
 
-test('JSON and YAML on a terminal keep their values', () => {
+test('JSON and YAML on a terminal keep their values', async () => {
   const unit = fc.constantFrom(...'a[m;1\r\u001b\u0007\u007f\u0085\u009b'.split(''))
   const isKept = (value: string): void => {
     for (const text of [JSON.stringify({ value }), stringify({ value })]) {
@@ -47,5 +47,5 @@ test('JSON and YAML on a terminal keep their values', () => {
       assert.deepEqual(parse(shown), { value })
     }
   }
-  fc.assert(fc.property(fc.string({ unit }), isKept), { numRuns: 50 })
+  await fc.assert(fc.property(fc.string({ unit }), isKept), { numRuns: 50 })
 })

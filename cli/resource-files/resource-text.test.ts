@@ -32,7 +32,7 @@ test('any resource is the same once it was written and read', async () => {
   const random = messageArbitrary(internalRoot().lookupType('sched.v1.Resource'))
   const kinds = ['queue', 'schedule', 'calendar', 'connection', 'namespace']
   const resource = random.filter((each) => kinds.some((kind) => kind in each)).map(whole)
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(resource, { minLength: 1, maxLength: 3 }),
     fc.constantFrom('yaml' as const, 'json' as const),
     async (resources, format) => {

@@ -206,7 +206,7 @@ test('hosts are forgotten, those in trouble last', () => {
 
 const signs = ['ANSWERED', 'THROTTLED', 'SILENT', 'NONE'] as const
 
-test('whatever happened: what is under way has its bounds, and every host is tried again', () => {
+test('whatever happened: what is under way has its bounds, and every host is tried again', async () => {
   const step = fc.record({
     host: fc.integer({ min: 0, max: 9 }),
     enters: fc.integer({ min: 0, max: 30 }),
@@ -215,7 +215,7 @@ test('whatever happened: what is under way has its bounds, and every host is tri
     askedMs: fc.constantFrom(0, 1_000, 10 ** 9),
     passMs: fc.constantFrom(0, 1, 50, 400, 5_000, 40_000),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const all = breakers()
       const underWay = new Map<string, HostAdmission[]>()

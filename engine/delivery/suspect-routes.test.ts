@@ -89,8 +89,8 @@ test('each kind of broker has routes', () => {
   assert.equal(list({ rabbitmq }), 'routing key k of exchange "e"; exchange "e"')
 })
 
-test("a key's partition is the one that the Kafka library computes", () => {
-  fc.assert(
+test("a key's partition is the one that the Kafka library computes", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 50 }), fc.integer({ min: 1 }), (bytes, count) => {
       const key = Buffer.from(bytes)
       assert.equal(choosePartition(key, count), (murmur2(key) & 0x7fff_ffff) % count)

@@ -36,7 +36,7 @@ test('mistakes are named with their fix, and secrets are not repeated', () => {
   }
 })
 
-test('a prefix stays below its bucket', () => {
+test('a prefix stays below its bucket', async () => {
   assert.deepEqual(parseBucketLocation('s3://bkt'), { bucket: 'bkt', prefix: '' })
   assert.deepEqual(parseBucketLocation('s3://bkt/a/b.c/'), { bucket: 'bkt', prefix: 'a/b.c/' })
   const piece = fc.constantFrom('/', '/', '.', '..', 'a', '=', '?', '#', '%2e', ' ', '\\', '\n')
@@ -47,5 +47,5 @@ test('a prefix stays below its bucket', () => {
     assert.equal(new URL(`http://127.0.0.1${path}`).pathname, path)
     assert.ok(!path.includes('//'))
   })
-  fc.assert(property, { numRuns: 3_000 })
+  await fc.assert(property, { numRuns: 3_000 })
 })

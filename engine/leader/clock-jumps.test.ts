@@ -45,14 +45,14 @@ class Model {
   }
 }
 
-test('a session loses no more than time has passed, and the bound, however the clock jumps', () => {
+test('a session loses no more than time has passed, and the bound, however the clock jumps', async () => {
   const step = fc.record({
     passMs: fc.oneof(fc.nat(20), fc.nat(800)),
     leapMs: fc.oneof(fc.constant(0), fc.nat(30), fc.nat(2_500)),
     stands: fc.boolean(),
     renews: fc.boolean(),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const model = new Model()
       let wallMs = model.clockMs

@@ -95,9 +95,9 @@ function play(
   }
 }
 
-test('what is approved a majority of the clocks has reached, whatever the delays (CLOCK-1)', () => {
+test('what is approved a majority of the clocks has reached, whatever the delays (CLOCK-1)', async () => {
   const clocks = fc.array(fc.oneof(honest, wild), { minLength: 1, maxLength: 7 })
-  fc.assert(
+  await fc.assert(
     fc.property(clocks, pings, fc.integer({ min: 0, max: 12_000 }), (list, plan, laterMs) => {
       const world = new World(list)
       play(world, plan)
@@ -111,7 +111,7 @@ test('what is approved a majority of the clocks has reached, whatever the delays
   )
 })
 
-test('a minority of clocks, however wrong, moves nothing into the future (CLOCK-1)', () => {
+test('a minority of clocks, however wrong, moves nothing into the future (CLOCK-1)', async () => {
   const worlds = fc.integer({ min: 1, max: 3 }).chain((wrong) =>
     fc.record({
       wrong: fc.array(wild, { minLength: wrong, maxLength: wrong }),
@@ -119,7 +119,7 @@ test('a minority of clocks, however wrong, moves nothing into the future (CLOCK-
       ownIsWrong: fc.boolean(),
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(worlds, pings, ({ wrong, right, ownIsWrong }, plan) => {
       const world = new World(ownIsWrong ? [...wrong, ...right] : [...right, ...wrong])
       play(world, plan)
@@ -132,11 +132,11 @@ test('a minority of clocks, however wrong, moves nothing into the future (CLOCK-
   )
 })
 
-test('no majority of a shard is past the moment that a delay counts from (CLOCK-5)', () => {
+test('no majority of a shard is past the moment that a delay counts from (CLOCK-5)', async () => {
   // Otherwise, a delayed task would run early if the node that accepted it has a slower clock than
   // its shard.
   const clocks = fc.array(fc.oneof(honest, wild), { minLength: 1, maxLength: 6 })
-  fc.assert(
+  await fc.assert(
     fc.property(clocks, pings, fc.integer({ min: 0, max: 12_000 }), (list, plan, laterMs) => {
       const world = new World(list)
       play(world, plan)

@@ -113,7 +113,7 @@ test('each caller gets the outcomes of its own commands; the log keeps the order
     maxLength: 8,
   })
   await fc.assert(
-    fc.asyncProperty(bursts, async (sizes) => {
+    fc.property(bursts, async (sizes) => {
       const { batches } = fixture.machine
       batches.length = 0
       let next = 1

@@ -155,7 +155,7 @@ function evaluatorOf(text: string) {
   }
 }
 
-test('CRON-2: whoever follows the words arrives at the times of the evaluator', () => {
+test('CRON-2: whoever follows the words arrives at the times of the evaluator', async () => {
   const fromMs = Date.UTC(2030, 0)
   const offsets = fc.array(fc.nat(2 * 365 * 86_400), { minLength: 3, maxLength: 3 })
   const property = fc.property(expression, fc.noBias(offsets), (text, seconds) => {
@@ -171,5 +171,5 @@ test('CRON-2: whoever follows the words arrives at the times of the evaluator', 
       }
     }
   })
-  fc.assert(property, { numRuns: 150 })
+  await fc.assert(property, { numRuns: 150 })
 })

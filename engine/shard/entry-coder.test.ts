@@ -68,8 +68,8 @@ const everyForm: Command[] = [
   { type: 'CompleteAttempts', sessionId: 2, results: [success, snooze] },
 ]
 
-test('FORMAT-2: leader and followers apply what was proposed', () => {
-  fc.assert(
+test('FORMAT-2: leader and followers apply what was proposed', async () => {
+  await fc.assert(
     fc.property(natural, fc.array(command, { maxLength: 8 }), (atMs, commands) => {
       const { payload, onLeader } = propose(commands, atMs)
       assert.deepEqual(read(payload), { atMs, commands })
@@ -167,10 +167,10 @@ test('a packed entry that is cut short loses whole commands or is refused', () =
   assert.equal(refusedCount, payload.length - 1 - (everyForm.length + 1))
 })
 
-test('any damage to a packed entry ends its reading', () => {
+test('any damage to a packed entry ends its reading', async () => {
   const { payload } = propose(everyForm)
   const place = fc.integer({ min: 1, max: payload.length - 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(place, fc.nat(255)), { maxLength: 4 }), (changes) => {
       const damaged = Buffer.from(payload)
       for (const [at, byte] of changes) damaged[at] = byte

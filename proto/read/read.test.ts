@@ -106,7 +106,7 @@ describe('times', () => {
     refused(readTime('2027-03-01 10:00', { timeZone: 'Mars/Base' }), /Mars/, /IANA/)
   })
 
-  test('what Date prints is read as what it was', () => {
+  test('what Date prints is read as what it was', async () => {
     const date = fc.date({
       min: new Date(0),
       max: new Date('2999-12-31T23:59:59Z'),
@@ -114,10 +114,10 @@ describe('times', () => {
     })
     const isSame = (one: Date): void =>
       assert.equal(valueOf(readTime(one.toISOString())), one.getTime())
-    fc.assert(fc.property(date, isSame), { numRuns: 500 })
+    await fc.assert(fc.property(date, isSame), { numRuns: 500 })
   })
 
-  test('a time in a zone is what the zone shows then', () => {
+  test('a time in a zone is what the zone shows then', async () => {
     const zones = [
       'Europe/Berlin',
       'America/New_York',
@@ -133,7 +133,7 @@ describe('times', () => {
       if (read.ok) assert.equal(read.value, atMs, text)
       else assert.match(read.wrong, /twice/)
     }
-    fc.assert(fc.property(fc.constantFrom(...zones), minute, isSame), { numRuns: 500 })
+    await fc.assert(fc.property(fc.constantFrom(...zones), minute, isSame), { numRuns: 500 })
   })
 
   test('moments may be relative, or numbers whose length says their unit', () => {

@@ -50,7 +50,7 @@ test('a date with two meanings, or none, is not guessed at', () => {
   assert.equal(readMoment('31.02.2035', { timeZone: 'UTC' }).ok, false)
 })
 
-test('a date as a country writes it is read as itself or refused, and its order decides', () => {
+test('a date as a country writes it is read as itself or refused, and its order decides', async () => {
   const orders = { 'en-US': 'mdy', 'en-GB': 'dmy', de: 'dmy', nl: 'dmy', ja: 'ymd' } as const
   const style = { dateStyle: 'short', timeStyle: 'medium', timeZone: 'UTC' } as const
   const second = fc.integer({ min: 1e9, max: 3e9 })
@@ -62,7 +62,7 @@ test('a date as a country writes it is read as itself or refused, and its order 
       assert.equal(spell(text, order), right)
       if (spell(text) !== right) assert.match(spell(text) ?? '', /may be/)
     }
-    fc.assert(fc.property(second, isRead), { numRuns: 100 })
+    await fc.assert(fc.property(second, isRead), { numRuns: 100 })
   }
 })
 

@@ -63,9 +63,9 @@ function quorums({ voters, votersOutgoing }: Membership): readonly ReadonlySet<N
   return majorities(voters).flatMap((a) => outgoing.map((b) => new Set([...a, ...b])))
 }
 
-test('MEMBERSHIP-1, MEMBERSHIP-3, MEMBERSHIP-4 hold after any sequence of changes', () => {
+test('MEMBERSHIP-1, MEMBERSHIP-3, MEMBERSHIP-4 hold after any sequence of changes', async () => {
   // If this breaks, a Raft group can end up without voters, or with a member in two roles.
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (wishes) => {
       for (const membership of walk(wishes)) {
         assertMembership(membership)
@@ -76,9 +76,9 @@ test('MEMBERSHIP-1, MEMBERSHIP-3, MEMBERSHIP-4 hold after any sequence of change
   )
 })
 
-test('MEMBERSHIP-2: two consecutive memberships share a quorum member', () => {
+test('MEMBERSHIP-2: two consecutive memberships share a quorum member', async () => {
   // If this breaks, the old and the new group can decide without each other.
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 3 }), (wishes) => {
       const all = walk(wishes)
       for (let i = 1; i < all.length; i++) {
@@ -99,9 +99,9 @@ const reachable = fc.array(change, { maxLength: 4 }).map((wishes) => {
   return walk(wishes).findLast((membership) => !isJoint(membership)) ?? begin
 })
 
-test('a joint change arrives where the same changes one by one arrive', () => {
+test('a joint change arrives where the same changes one by one arrive', async () => {
   // If this breaks, the resulting membership depends on the kind of transition.
-  fc.assert(
+  await fc.assert(
     fc.property(reachable, change, (from, wish) => {
       const joint = planChange(from, { ...wish, transition: 'jointExplicit' })
       if (!joint.ok) return
@@ -156,9 +156,9 @@ test('a demoted voter keeps its vote in the outgoing half until the joint state 
   assert.deepEqual(left.next.learners, [3])
 })
 
-test('a membership entry survives its bytes', () => {
+test('a membership entry survives its bytes', async () => {
   // If this breaks, replicas read another membership from their logs than the leader wrote.
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 4 }), (wishes) => {
       for (const wish of wishes) {
         for (const next of walk([wish])) {

@@ -103,10 +103,10 @@ test('a follower is quiet when all it has is committed and applied, under a lead
   assert.equal(node.isQuiet(), false, 'a read waits')
 })
 
-test('a sleep is what the heartbeats instead of it would have been', () => {
+test('a sleep is what the heartbeats instead of it would have been', async () => {
   // Compare a follower that gets n ticks after a heartbeat with one that sleeps for n ticks.
   const ticks = fc.nat(electionTicks)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1_000), ticks, ticks, ticks, (seed, before, slept, after) => {
       const awake = follower(seed)
       const asleep = follower(seed)

@@ -46,8 +46,8 @@ const messageOf = ({ type, node, number, term, commit, readContext }: Drawn): Pe
   return { type, ...head, ...body, ...(type === 'Heartbeat' ? { commit } : {}) } as PeerMessage
 }
 
-test('what arrives is what each core sent, in its order: one beat per node and round (HOST-4)', () => {
-  fc.assert(
+test('what arrives is what each core sent, in its order: one beat per node and round (HOST-4)', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(drawn, { maxLength: 30 }), { maxLength: 4 }), (rounds) => {
       const port = new Port()
       const outgoing = new Outgoing(port.transport)

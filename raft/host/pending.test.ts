@@ -142,8 +142,8 @@ class Model {
   }
 }
 
-test('each proposal is answered once, by what became of its entry (HOST-3)', () => {
-  fc.assert(
+test('each proposal is answered once, by what became of its entry (HOST-3)', async () => {
+  await fc.assert(
     fc.property(steps, (list) => {
       const model = new Model()
       for (const step of list) {
@@ -280,8 +280,8 @@ class ReadModel {
   }
 }
 
-test('a read is answered once, as soon as its index is applied or its deadline passes (HOST-3)', () => {
-  fc.assert(
+test('a read is answered once, as soon as its index is applied or its deadline passes (HOST-3)', async () => {
+  await fc.assert(
     fc.property(readSteps, (list) => {
       const model = new ReadModel()
       for (const step of list) {

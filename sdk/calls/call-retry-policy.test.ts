@@ -35,9 +35,9 @@ const attempts = fc.record({
   random: randoms,
 })
 
-test('a delay is spread over the whole range from 0 to its bound', () => {
+test('a delay is spread over the whole range from 0 to its bound', async () => {
   // Without the spread, callers that failed together come back together.
-  fc.assert(
+  await fc.assert(
     fc.property(policies, fc.integer({ min: 1, max: 1_000 }), randoms, (policy, count, random) => {
       const delay = delayMs(policy, count, random)
       const bound = delayMs(policy, count, 1)
@@ -48,9 +48,9 @@ test('a delay is spread over the whole range from 0 to its bound', () => {
   )
 })
 
-test('the bound of the delay grows until its maximum', () => {
+test('the bound of the delay grows until its maximum', async () => {
   // Without growth, a cluster that is down gets the same load for as long as it is down.
-  fc.assert(
+  await fc.assert(
     fc.property(policies, fc.integer({ min: 1, max: 200 }), (policy, count) => {
       assert.ok(delayMs(policy, count + 1, 1) >= delayMs(policy, count, 1))
     }),
@@ -59,10 +59,10 @@ test('the bound of the delay grows until its maximum', () => {
   assert.equal(delayMs(defaultRetryPolicy, 100, 1), defaultRetryPolicy.delayMsMax)
 })
 
-test('a call is retried only if that is safe, before the deadline and within the limit on tries', () => {
+test('a call is retried only if that is safe, before the deadline and within the limit on tries', async () => {
   // An unsafe retry takes effect twice, and a retry after the deadline is useless (CLIENT-3,
   // CLIENT-4).
-  fc.assert(
+  await fc.assert(
     fc.property(policies, failures, attempts, (policy, failure, so) => {
       const decision = decideRetry(policy, failure, so)
       if (decision.type === 'giveUp') return

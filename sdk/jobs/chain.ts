@@ -18,6 +18,7 @@ export class Step<Given = never, Result = unknown> {
 
   /** This exists only at compile time, to carry the types that link the steps. */
   declare readonly '~step': (input: Given) => Result
+  // oxlint-disable-next-line no-unused-private-class-members -- This file reads it with brackets.
   private readonly planned: Planned<Result>
 
   constructor(planned: Planned<Result>) {

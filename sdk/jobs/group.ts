@@ -98,8 +98,10 @@ export class Members {
     shareAcrossCopies(Members, 'Members')
   }
 
+  /* oxlint-disable no-unused-private-class-members -- This file reads them with brackets. */
   private readonly members: AnyIterable<GroupMember>
   private readonly policy: GroupPolicy
+  /* oxlint-enable no-unused-private-class-members */
 
   constructor(members: AnyIterable<GroupMember>, policy: GroupPolicy) {
     this.members = members

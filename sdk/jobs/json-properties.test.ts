@@ -144,14 +144,14 @@ async function sendInput(value: unknown, input: StandardSchema | undefined): Pro
 const runs = { numRuns: 400 }
 
 test('CLIENT-22: an input arrives equal or is refused, and only for a reason', async () => {
-  const property = fc.asyncProperty(cases, async ({ schema, value, isSafe }) => {
+  const property = fc.property(cases, async ({ schema, value, isSafe }) => {
     assert.ok((await sendInput(value, schema)) || !isSafe)
   })
   await fc.assert(property, runs)
 })
 
 test('CLIENT-22: without a schema, JSON arrives equal and nothing arrives altered', async () => {
-  const property = fc.asyncProperty(fc.jsonValue(), anything, async (json, other) => {
+  const property = fc.property(fc.jsonValue(), anything, async (json, other) => {
     assert.ok(await sendInput(structuredClone(json), undefined))
     await sendInput(other, undefined)
   })
@@ -164,7 +164,7 @@ test('CLIENT-13: any result completes the job, and is either readable or reporte
     .map(([{ schema }, value]) => ({ schema, value, isSafe: false }))
   const plain = anything.map((value) => ({ schema: undefined, value, isSafe: false }))
   const all = fc.oneof(cases, plain, unfit)
-  const property = fc.asyncProperty(all, async ({ schema, value, isSafe }) => {
+  const property = fc.property(all, async ({ schema, value, isSafe }) => {
     const declaration = schema === undefined ? {} : { output: schema }
     const stored = await toStoredResult({ name: 'a', declaration }, value)
     const result = await encodeResult(

@@ -32,7 +32,7 @@ test('a payload keeps the text of its row (OUTBOX-4)', () => {
   assert.equal(textIn('{"payloadBase64": "YWJj\\nZA=="}'), 'abcd')
 })
 
-test('a payload from the outbox equals the one that createTask would send', () => {
+test('a payload from the outbox equals the one that createTask would send', async () => {
   const payloads = fc.oneof(
     fc.jsonValue(),
     fc.uint8Array(),
@@ -42,7 +42,7 @@ test('a payload from the outbox equals the one that createTask would send', () =
   const property = fc.property(payloads, (payload) => {
     assert.deepEqual(sent(parseOutboxTask(serializeOutboxTask({ payload }))), sent({ payload }))
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test('a row whose payload is unclear is refused with the field', () => {

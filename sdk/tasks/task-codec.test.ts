@@ -49,9 +49,9 @@ const full = fc.record({
   retentionMs: ms,
 })
 
-test('every field comes back as it was given', () => {
+test('every field comes back as it was given', async () => {
   // A field that is dropped on the way is a task that does something else.
-  fc.assert(
+  await fc.assert(
     fc.property(full, (input) => {
       const task = throughWire(input)
       const { at, webhook, ...rest } = input
@@ -88,9 +88,9 @@ test('the policy for retries comes back as it was given', () => {
   assert.throws(() => wireTaskOf({ webhook, ifExists: 'KEEP' }), /ifExists: needs a taskId/)
 })
 
-test('a time is never rounded to an earlier one', () => {
+test('a time is never rounded to an earlier one', async () => {
   // Rounding must never make a task early.
-  fc.assert(
+  await fc.assert(
     fc.property(fc.double({ min: 1e11, max: 4e12, noNaN: true }), (time) => {
       const wire = wireTime(time, 'at')
       const wireMs = Number(wire?.seconds) * 1_000 + Number(wire?.nanos) / 1e6
@@ -100,9 +100,9 @@ test('a time is never rounded to an earlier one', () => {
   )
 })
 
-test('the parts of a duration have one sign', () => {
+test('the parts of a duration have one sign', async () => {
   // The rule of google.protobuf.Duration; a server may refuse what breaks it.
-  fc.assert(
+  await fc.assert(
     fc.property(fc.double({ min: -1e12, max: 1e12, noNaN: true }), (duration) => {
       const wire = wireDuration(duration, 'delayMs')
       assert.ok(Number(wire?.seconds) * Number(wire?.nanos) >= 0)
@@ -192,9 +192,9 @@ test('a change of a target leaves the rest of it as it is', () => {
   assert.deepEqual(pathsOf({ retry: {} }), ['retry_policy'])
 })
 
-test('the estimated size of a task is not far below its encoded size', () => {
+test('the estimated size of a task is not far below its encoded size', async () => {
   // Otherwise a batch outgrows what a server takes in one message.
-  fc.assert(
+  await fc.assert(
     fc.property(full, (input) => {
       const wire = wireTaskOf(input)
       const nameBytes = 4 * (input.queue.length + input.contentType.length)

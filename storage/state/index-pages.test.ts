@@ -181,11 +181,11 @@ test('the bytes of a page are those of the storage layout', () => {
   assert.throws(() => keys.tryParseIndexEntry(key), /scanIndex/)
 })
 
-test('any bytes are refused as a page, or are the one that they are read as', () => {
+test('any bytes are refused as a page, or are the one that they are read as', async () => {
   const places = fc.constantFrom('00000001', '00000003', '80000000', '00000000')
   const rest = fc.uint8Array({ maxLength: 8, max: 3 })
   let accepted = 0
-  fc.assert(
+  await fc.assert(
     fc.property(places, rest, (head, tail) => {
       const bytes = Buffer.concat([Buffer.from(head, 'hex'), tail])
       let page

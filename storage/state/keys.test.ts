@@ -158,9 +158,9 @@ test('a task key in the shared buffer has the same bytes as an allocated one', (
   assert.throws(() => keys.lendTaskKey(seventh, 'shop/\ud83d'), /well-formed/)
 })
 
-test('keys sort as their tuples (STORAGE-2)', () => {
+test('keys sort as their tuples (STORAGE-2)', async () => {
   // If this breaks, a scan returns timers in the wrong order or misses some of a range.
-  fc.assert(
+  await fc.assert(
     fc.property(anyKey, anyKey, (a, b) => {
       const byBytes = compareBytes(build(a), build(b))
       assert.equal(Math.sign(byBytes), Math.sign(compareTuples(tupleOf(a), tupleOf(b))))
@@ -169,17 +169,17 @@ test('keys sort as their tuples (STORAGE-2)', () => {
   )
 })
 
-test('a key is read back to what it was built from (STORAGE-4)', () => {
+test('a key is read back to what it was built from (STORAGE-4)', async () => {
   // If this breaks, a restart rebuilds its timers and leases under other names.
-  fc.assert(
+  await fc.assert(
     fc.property(anyKey, (key) => assert.deepEqual(keys.parseKey(build(key)), key)),
     { numRuns: 2_000 },
   )
 })
 
-test('bytes are either refused or parse to the key that encodes to them (STORAGE-4)', () => {
+test('bytes are either refused or parse to the key that encodes to them (STORAGE-4)', async () => {
   // If this breaks, two different byte strings decode to the same key.
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 24 }), fc.nat(), (bytes, at) => {
       const known = bytes.length > 2 ? [0x64, 0x6c, 0x6d, 0x73, 0x74, 0x69, 0x6e] : []
       if (known.length > 0) bytes[2] = known[at % known.length] as number
@@ -190,11 +190,11 @@ test('bytes are either refused or parse to the key that encodes to them (STORAGE
   )
 })
 
-test('a range holds its keys and no others', () => {
+test('a range holds its keys and no others', async () => {
   // If this breaks, clearing one group deletes rows of another, or a listing leaks a namespace.
   const inside = (key: Uint8Array, range: keys.KeyRange): boolean =>
     compareBytes(key, range.from) >= 0 && compareBytes(key, range.until) < 0
-  fc.assert(
+  await fc.assert(
     fc.property(anyKey, group, fc.tuple(text, text), (key, of, [prefix, rest]) => {
       const bytes = build(key)
       const isNode = key.type === 'install' || key.type === 'node' || key.type === 'counts'
@@ -237,12 +237,12 @@ test('due ranges are half-open', () => {
   assert.ok(compareBytes(keys.dueKey(g, 2 ** 48 - 1, 1), toEnd.until) < 0)
 })
 
-test('values of the indexes round-trip', () => {
+test('values of the indexes round-trip', async () => {
   // If this breaks, a timer fires another task than its own.
   const byte = fc.integer({ min: 0, max: 255 })
   const kinds = fc.integer({ min: 0, max: 127 })
   const more = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes))
-  fc.assert(
+  await fc.assert(
     fc.property(kinds, byte, text, more, (kind, priority, key, extra) => {
       const value = { kind, priority, key }
       assert.deepEqual(keys.decodeDueValue(keys.encodeDueValue(value)), value)
@@ -264,11 +264,11 @@ test('a field that does not fit a key throws instead of producing another key', 
   assert.throws(() => keys.metaKey((keys.raftGroupMax + 1) as RaftGroupId), /group/)
 })
 
-test('dead letters are found by queue, the newest first, from any time on (STORAGE-2)', () => {
+test('dead letters are found by queue, the newest first, from any time on (STORAGE-2)', async () => {
   // If this breaks, a page of dead letters is of another queue, or one is missing between two
   // pages.
   const place = fc.record({ queueHash: fc.constantFrom(6, 7, 8), endedMs: u48, number: u53 })
-  fc.assert(
+  await fc.assert(
     fc.property(place, u48, (drawn, fromMs) => {
       const { from, until } = keys.deadRange(3 as RaftGroupId, 7, { endedMs: fromMs, number: 0 })
       const key = keys.deadKey(3 as RaftGroupId, drawn)

@@ -113,7 +113,7 @@ test('any altered, missing, doubled or swapped chunk is refused (STORAGE-12)', a
     }
   }
   const chunk = fc.nat(chunks.length - 1)
-  fc.assert(
+  await fc.assert(
     fc.property(chunk, fc.nat(), (at, position) => {
       const injured = chunks.map((bytes) => Buffer.from(bytes))
       const bytes = injured[at] ?? Buffer.of()

@@ -44,7 +44,7 @@ test('batches against a sorted map, reopened in between', async (t) => {
   const operation = fc.record({ key, value: fc.option(fc.uint8Array({ maxLength: 40 })) })
   const batches = fc.array(fc.array(operation, { maxLength: 8 }), { maxLength: 8 })
   await fc.assert(
-    fc.asyncProperty(batches, fc.nat(8), async (script, reopenAt) => {
+    fc.property(batches, fc.nat(8), async (script, reopenAt) => {
       const directory = temporaryDirectory(t)
       let store = await openStateStore(directory)
       const model = new Map<string, string>()

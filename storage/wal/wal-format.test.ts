@@ -103,8 +103,8 @@ describe('the format of the log', () => {
     assert.deepEqual(disk.image(), image())
   })
 
-  it('reads back every part that it can write', () => {
-    fc.assert(
+  it('reads back every part that it can write', async () => {
+    await fc.assert(
       fc.property(fc.array(anyPart(), { maxLength: 8 }), fc.nat(600), (parts, inlineBytesMax) => {
         const trail = new Map(parts.map(({ group }, i) => [group, 2 ** 41 + i]))
         const encoder = new FrameEncoder(inlineBytesMax)
@@ -123,12 +123,12 @@ describe('the format of the log', () => {
   })
 
   // Arbitrary bytes must not cause a RangeError or an unbounded allocation.
-  it('answers any bytes with a part or a DecodeError', () => {
+  it('answers any bytes with a part or a DecodeError', async () => {
     const bytes = fc.uint8Array({ maxLength: 80 })
     const plausible = fc.tuple(fc.integer({ min: 1, max: 8 }), bytes).map(([kind, rest]) => {
       return Uint8Array.of(kind, 0, 0, 0, ...rest)
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(bytes, plausible), (input) => {
         for (const read of [
           () => readPart(new WalFieldReader(input)),
@@ -159,8 +159,8 @@ describe('the format of the log', () => {
   })
 
   // If this breaks, a number above 2^53 is rounded on its way to or from the disk.
-  it('keeps safe integers exact and refuses larger ones', () => {
-    fc.assert(
+  it('keeps safe integers exact and refuses larger ones', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), (value) => {
         const writer = new WalFieldWriter(4)
         writer.u64(value)

@@ -13,6 +13,7 @@ import { createServer as createTcpServer, type Socket } from 'node:net'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import { makeCa, makeNodeCertificate } from '#engine/cluster/tls/make-certificates'
+import type { AttemptReport } from '#engine/delivery/attempt'
 import { isStaleConnection } from '#engine/delivery/failures'
 import { buildAttempt, listen, report, testExecutor } from '#engine/delivery/testing/test-servers'
 import { listSeeds } from '#seeds'
@@ -112,7 +113,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
     for (let attempt = 1; attempt <= attemptsMax;) {
       const url = `https://${host}:${hosts.port}/${task}/${fates[attempt - 1]}`
       const isRepeatable = attempt < attemptsMax
-      const ended = await report(
+      const ended: AttemptReport = await report(
         executor,
         buildAttempt(url, { attempt, isRepeatable, needsNewConnection, timeoutMs: 4_000 }),
       )

@@ -132,7 +132,7 @@ test('names resolve as the system resolves them', { concurrency: 6 }, async (t) 
   )
   const generated = listSeeds(9).map((seed) =>
     t.test(`the machine of seed ${seed}`, async (one) => {
-      const [machine = assert.fail()] = fc.sample(fc.noBias(machines), { seed, numRuns: 1 })
+      const [machine = assert.fail()] = await fc.sample(fc.noBias(machines), { seed, numRuns: 1 })
       assert.notEqual(await assertAgreement(one, machine), 0)
     }),
   )

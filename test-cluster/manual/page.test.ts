@@ -58,7 +58,7 @@ test('expected output is matched by whole lines, in order', () => {
   assert.equal(findMissingLine('state: PEND', output), 'state: PEND')
 })
 
-test('any text can be parsed, and any output matches itself', () => {
+test('any text can be parsed, and any output matches itself', async () => {
   const piece = fc.constantFrom(
     '```',
     'sh',
@@ -77,5 +77,5 @@ test('any text can be parsed, and any output matches itself', () => {
     parsePage(page)
     assert.equal(findMissingLine(page, page), undefined)
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })

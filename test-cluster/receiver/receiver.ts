@@ -134,7 +134,7 @@ export class Receiver {
     if (this.waiters.length > 0) this.wake()
     const answers = new ResponseQueue(socket)
     const reader = new RequestReader((request) => this.handleRequest(request, answers))
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       try {
         reader.read(chunk)
       } catch (error) {

@@ -2,7 +2,7 @@
 // could stop a program from compiling. Assignability cannot decide this. It accepts an object that
 // has lost an optional field, and it refuses a union that has gained a member, which we allow.
 
-import { type Type, TypeFlags } from 'typescript/unstable/sync'
+import { type Type, TypeFlags } from 'typescript/sync'
 import {
   hasDefault,
   isOwnObject,

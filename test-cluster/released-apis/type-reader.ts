@@ -6,7 +6,7 @@ import {
   isTypeParameterDeclaration,
   ModifierFlags,
   SyntaxKind,
-} from 'typescript/unstable/ast'
+} from 'typescript/ast'
 import {
   type Checker,
   type Symbol as Declared,
@@ -16,7 +16,7 @@ import {
   SignatureKind,
   SymbolFlags,
   type Type,
-} from 'typescript/unstable/sync'
+} from 'typescript/sync'
 
 /** A use of a generic type, such as `Promise<Task>`. */
 interface GenericUse {
@@ -77,7 +77,8 @@ export class TypeReader {
       return { name: alias.name, declared: this.checker.getDeclaredTypeOfSymbol(alias), args }
     if (!type.isTypeReference()) return undefined
     const [declared, use] = [type.getTarget(), { args: this.checker.getTypeArguments(type) }]
-    if (!declared.isTupleType()) return { ...use, name: declared.getSymbol()?.name ?? '', declared }
+    if (!declared.isTupleTypeTarget())
+      return { ...use, name: declared.getSymbol()?.name ?? '', declared }
     return { ...use, name: `tuple ${declared.readonly} ${declared.elementFlags.join()}` }
   })
 

@@ -9,14 +9,8 @@ import {
   isExportSpecifier,
   isInterfaceDeclaration,
   isTypeAliasDeclaration,
-} from 'typescript/unstable/ast'
-import {
-  API,
-  type Project,
-  type Symbol as Declared,
-  SymbolFlags,
-  type Type,
-} from 'typescript/unstable/sync'
+} from 'typescript/ast'
+import { API, type Project, type Symbol as Declared, SymbolFlags, type Type } from 'typescript/sync'
 import { checkout } from '../released-programs/project.ts'
 import { writeSources } from './planted-sources.ts'
 import { TypeComparison } from './type-comparison.ts'
@@ -39,7 +33,7 @@ export function loadTypes(t: TestContext, files: readonly string[]): TypeReader 
   const config = join(writeSources(t, { 'tsconfig.json': text }), 'tsconfig.json')
   const api = new API({ cwd: checkout })
   t.after(() => api.close())
-  const project = api.updateSnapshot({ openProjects: [config] }).getProject(config)
+  const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config)
   assert.ok(project !== undefined, `the compiler has not loaded ${config}`)
   return new TypeReader(project)
 }

@@ -105,7 +105,7 @@ export async function startKafka(options: KafkaOptions = {}): Promise<Kafka> {
     const configs = Object.entries(settings ?? {}).map(([name, value]) => ({ name, value }))
     await admin.createTopics({ topics: [topic], ...layout, configs })
     // The brokers learn of the topic after the controller has answered.
-    for (const untilMs = performance.now() + answerMsMax; ; ) {
+    for (const untilMs = performance.now() + answerMsMax; ;) {
       try {
         await read(topic)
         return

@@ -365,6 +365,7 @@ export class VirtualPeers implements PeerNetwork {
     })
   }
 
+  // oxlint-disable-next-line no-unused-private-class-members -- Another instance calls it.
   private pong() {
     const { self, clock, version, sessionId } = this.options
     return {

@@ -24,7 +24,7 @@ test('other calls show their arguments', () => {
   assert.deepEqual(listRequestChanges('{"queueId":"mail","reason":"move"}'), [['reason', 'move']])
 })
 
-test('any text gives pairs of texts', () => {
+test('any text gives pairs of texts', async () => {
   const masked = fc
     .record({ updateMask: fc.string(), queue: fc.jsonValue() })
     .map((r) => JSON.stringify(r))
@@ -33,5 +33,5 @@ test('any text gives pairs of texts', () => {
       .flat()
       .every((part) => typeof part === 'string'),
   )
-  fc.assert(property)
+  await fc.assert(property)
 })

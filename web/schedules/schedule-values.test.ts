@@ -108,7 +108,7 @@ test('a copy names what it leaves out, and never has a garbled payload', () => {
   assert.deepEqual(listUncopiedScheduleParts({ spec: { cron: ['@daily'] } }), [])
 })
 
-test('any text is either sent or refused at its own field', () => {
+test('any text is either sent or refused at its own field', async () => {
   const pieces = [
     'every ',
     '1h',
@@ -137,5 +137,5 @@ test('any text is either sent or refused at its own field', () => {
       assert.equal((error as { field?: string }).field, field)
     }
   })
-  fc.assert(property, { numRuns: 1_000 })
+  await fc.assert(property, { numRuns: 1_000 })
 })

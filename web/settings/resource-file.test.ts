@@ -34,7 +34,7 @@ test('a long number keeps its digits', () => {
   assert.equal(JSON.stringify(valuesIn(text)), text)
 })
 
-test('any text is a list of resources, or is refused in our own words', () => {
+test('any text is a list of resources, or is refused in our own words', async () => {
   const any = fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
     let resources: unknown
     try {
@@ -45,5 +45,5 @@ test('any text is a list of resources, or is refused in our own words', () => {
     }
     assert.ok(Array.isArray(resources))
   })
-  fc.assert(any, { numRuns: 500 })
+  await fc.assert(any, { numRuns: 500 })
 })

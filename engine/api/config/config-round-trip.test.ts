@@ -66,5 +66,5 @@ test('an export round-trips, in the same cluster and in another', async (t) => {
     assert.deepEqual(await contentsOf(elsewhere, namespace), await contentsOf(here, namespace))
   }
   const resources = resourcesArbitrary(fc, here.nowMs)
-  await fc.assert(fc.asyncProperty(resources, property), { numRuns: 25 })
+  await fc.assert(fc.property(resources, property), { numRuns: 25 })
 })

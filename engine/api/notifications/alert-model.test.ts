@@ -28,7 +28,7 @@ test('NOTIFY-2, NOTIFY-3: in the end, the last message of each channel is true',
     await f.ask('UpdateNotificationRule', { rule, updateMask: { paths: ['channels', 'disabled'] } })
   }
   // Each run continues from the state that the one before has left.
-  for (const steps of fc.sample(fc.array(step, { minLength: 12 }), { numRuns: 40 })) {
+  for (const steps of await fc.sample(fc.array(step, { minLength: 12 }), { numRuns: 40 })) {
     for (const name of steps) {
       if (name === 'failover') f.failOver()
       else if (name === 'round') await f.after(1_000)

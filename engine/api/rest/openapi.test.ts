@@ -114,7 +114,7 @@ test('the gateway reads every property of every message', () => {
   }
 })
 
-test('whatever the gateway can write matches the schema of its answer', () => {
+test('whatever the gateway can write matches the schema of its answer', async () => {
   // Random messages also fill the fields that a node never returns.
   const lenient = new OpenApiChecker(text.replaceAll('"writeOnly":true', '"writeOnly":false'))
   for (const { verb, path, operationId } of lenient.operations) {
@@ -126,6 +126,6 @@ test('whatever the gateway can write matches the schema of its answer', () => {
       const json = parsed(written.replace(/"(NaN|-?Infinity)"/g, '0'))
       assert.deepEqual(lenient.answerProblems(operationId, 200, json), [])
     })
-    fc.assert(matches, { numRuns: 5, endOnFailure: true })
+    await fc.assert(matches, { numRuns: 5, endOnFailure: true })
   }
 })

@@ -59,14 +59,14 @@ test('a damaged cookie opens nothing, and throws nothing', async () => {
   const { sessions } = nodeOf('root')
   const { value } = await sessions.beginWithKey(browser, 'the-key')
   const places = fc.nat({ max: value.length - 3 })
-  const damaged = fc.asyncProperty(places, fc.stringMatching(/^\S{1,9}$/), async (at, junk) => {
+  const damaged = fc.property(places, fc.stringMatching(/^\S{1,9}$/), async (at, junk) => {
     const cookie = value.slice(0, at) + junk + value.slice(at)
     assert.equal(await sessions.readCredentials(pageSecret, cookie), undefined)
   })
   await fc.assert(damaged, runs)
 })
 
-test("a page's cookie is found among any others", () => {
+test("a page's cookie is found among any others", async () => {
   const pairOf = (secret: string, value: string): string =>
     formatSetCookie(secret, { value, lifeMs, isSecure: false, path: '/' }).split(';')[0] ?? ''
   const among = fc.property(fc.string(), fc.string(), (before, after) => {
@@ -74,7 +74,7 @@ test("a page's cookie is found among any others", () => {
     assert.equal(readSessionCookie({ cookie: all.join('; ') }, pageSecret), 'ours')
     assert.equal(readPageSecret({ 'schedd-session': before }), undefined)
   })
-  fc.assert(among, runs)
+  await fc.assert(among, runs)
 })
 
 test('a provider is reached over TLS, unless it is on this machine', () => {

@@ -50,7 +50,7 @@ async function createArchive(count: number, stepMs = 4_000) {
 test('bundling changes nothing that a restore sees, wherever it is interrupted (ARCHIVE-12)', () => {
   const run = fc.record({ group: fc.nat(2), after: fc.nat(6), count: fc.nat(4) })
   const segments = fc.array(fc.array(run, { maxLength: 3 }), { minLength: 1, maxLength: 14 })
-  const property = fc.asyncProperty(segments, fc.nat(30), async (all, requestsLeft) => {
+  const property = fc.property(segments, fc.nat(30), async (all, requestsLeft) => {
     const { store, manifest } = await createArchive(0)
     for (const [at, runs] of all.entries()) {
       const spans = runs.map(({ group, after, count }) => ({ group, after, last: after + count }))

@@ -21,7 +21,7 @@ function assertOrder(...newestFirst: Manifest[]): void {
   assert.deepEqual(sortNewestFirst(newestFirst.toReversed(), nowMs), newestFirst)
 }
 
-test("one cluster's backups are ordered by the log, whatever their dates and releases", () => {
+test("one cluster's backups are ordered by the log, whatever their dates and releases", async () => {
   const kind = fc.constantFrom<Partial<Manifest>>(
     { scheduleId: 'a' },
     { scheduleId: 'a', foundedMs: 0 },
@@ -30,7 +30,7 @@ test("one cluster's backups are ordered by the log, whatever their dates and rel
   const property = fc.property(fc.array(fc.tuple(fc.nat(200), kind)), (drawn) =>
     assertOrder(...drawn.map(([hour, more], at) => backup(hour, 1_000 - at, more))),
   )
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test('a cluster that was created again under its name is newer, although its log is shorter', () => {

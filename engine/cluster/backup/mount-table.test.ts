@@ -43,7 +43,7 @@ test('a volume of a container, an idle automount and a share that is mounted aga
   assert.equal(isLostAfter([share('3 1', 'master:3')], again), false)
 })
 
-test('any mount point is read back, and no table makes the reader throw or loop', () => {
+test('any mount point is read back, and no table makes the reader throw or loop', async () => {
   const escape = (character: string) => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`
   const field = fc.constantFrom('1', '2', '3', '/', '/a', '/a/b', '-', 'master:1', '\\', '')
   const line = fc.array(field, { maxLength: 12 }).map((fields) => fields.join(' '))
@@ -53,5 +53,5 @@ test('any mount point is read back, and no table makes the reader throw or loop'
     const table = parseMountTable(lines.join('\n'))
     assert.ok(traceMounts(table, '/a/b').length <= table.length)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

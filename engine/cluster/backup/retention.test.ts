@@ -109,7 +109,7 @@ test('a backup from a slow clock stays while a restore needs it (BACKUP-14)', as
   assert.deepEqual(names(), [after])
 })
 
-test('the newest ones stay, and the last of each recent day (BACKUP-14)', () => {
+test('the newest ones stay, and the last of each recent day (BACKUP-14)', async () => {
   const hours = fc.uniqueArray(fc.nat(24 * 12), { minLength: 1, maxLength: 40 })
   const rule = fc.record({ keepLast: fc.integer({ min: 1, max: 5 }), keepDays: fc.nat(6) })
   const property = fc.property(hours, rule, fc.nat(), (given, { keepLast, keepDays }, pick) => {
@@ -130,7 +130,7 @@ test('the newest ones stay, and the last of each recent day (BACKUP-14)', () => 
       past.filter((hour) => !kept.has(hour)),
     )
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })
 
 test('backups that begin new chains count as one with that of their due time', () => {

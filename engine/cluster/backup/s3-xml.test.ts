@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import * as fc from '#fast-check'
 import { findElements, escapeXml, readElementText } from './s3-xml.ts'
 
-test('any texts come back from their elements', () => {
+test('any texts come back from their elements', async () => {
   const property = fc.property(fc.array(fc.string()), (texts) => {
     const xml = texts.map((text) => `<C><Keys/><Key>${escapeXml(text)}</Key></C>`).join('\n')
     assert.deepEqual(
@@ -14,15 +14,15 @@ test('any texts come back from their elements', () => {
       texts,
     )
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
   assert.equal(readElementText('<E>&quot;&#34;&#x22;&#034;&amp;lt;</E>', 'E'), '""""&lt;')
 })
 
-test('no answer makes the reader throw', () => {
+test('no answer makes the reader throw', async () => {
   const piece = fc.constantFrom('<K>', '</K>', '<', '&', '&#', '&#x', '9999999;', 'fffff', ';', 'a')
   const property = fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => {
     const xml = `<K>${pieces.join('')}</K>`
     assert.ok(readElementText(xml, 'K').length < xml.length)
   })
-  fc.assert(property, { numRuns: 3_000 })
+  await fc.assert(property, { numRuns: 3_000 })
 })

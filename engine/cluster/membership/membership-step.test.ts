@@ -154,8 +154,8 @@ function assertQuorums(view: RaftGroupView, next: MembershipStep): void {
   }
 }
 
-test('from wherever earlier wishes ended, the last wish comes true (TOPOLOGY-5, TOPOLOGY-7)', () => {
-  fc.assert(
+test('from wherever earlier wishes ended, the last wish comes true (TOPOLOGY-5, TOPOLOGY-7)', async () => {
+  await fc.assert(
     fc.property(histories, (history) => {
       const numbers = Array.from({ length: count }, () => 0)
       let membership = { ...settled }

@@ -46,8 +46,8 @@ function assertApart(state: Topology): void {
   }
 }
 
-test('a cluster is founded and grows without two replicas on a machine (TOPOLOGY-19)', () => {
-  fc.assert(
+test('a cluster is founded and grows without two replicas on a machine (TOPOLOGY-19)', async () => {
+  await fc.assert(
     fc.property(hostLists, fc.integer({ min: 1, max: 12 }), (hosts, founders) => {
       const first = placeShards(clusterOf(hosts.slice(0, founders)).nodes, 5, 3)
       const { placement } = rebalanced(clusterOf(hosts, first), assertApart)
@@ -70,8 +70,8 @@ test('replicas that share a machine can be replaced there, and a rebalance parts
   assertApart(rebalanced(clusterOf('aaabbc', crowded)))
 })
 
-test('from three machines on, each has at most one vote in the metadata (TOPOLOGY-20)', () => {
-  fc.assert(
+test('from three machines on, each has at most one vote in the metadata (TOPOLOGY-20)', async () => {
+  await fc.assert(
     fc.property(hostLists, (hosts) => {
       const { voters, learners } = chooseMetadataMembers(clusterOf(hosts).nodes)
       assert.equal(new Set([...voters, ...learners]).size, hosts.length)

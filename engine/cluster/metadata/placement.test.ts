@@ -6,13 +6,13 @@ import { test } from 'node:test'
 import * as fc from '#fast-check'
 import { placeShards } from './placement.ts'
 
-test('replicas are on different nodes and as many zones as there are (TOPOLOGY-1), evenly (TOPOLOGY-2)', () => {
+test('replicas are on different nodes and as many zones as there are (TOPOLOGY-1), evenly (TOPOLOGY-2)', async () => {
   const clusters = fc.record({
     zones: fc.array(fc.integer({ min: 0, max: 3 }), { minLength: 1, maxLength: 9 }),
     shards: fc.integer({ min: 1, max: 64 }),
     factor: fc.constantFrom(1, 3, 5),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(clusters, ({ zones, shards, factor }) => {
       const nodes = zones.map((zone, i) => ({ id: i + 1, zone: `z${zone}` }))
       const placement = placeShards(nodes, shards, factor)

@@ -32,14 +32,14 @@ const placed = (state: Topology, raftGroup: number, nodes: readonly number[]): T
   placement: state.placement.map((each, at) => (at === raftGroup - 1 ? nodes : each)),
 })
 
-test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-12)', () => {
+test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-12)', async () => {
   const clusters = fc.record({
     zones: fc.array(fc.integer({ min: 0, max: 3 }), { minLength: 3, maxLength: 9 }),
     // The cluster began on the first nodes; the others came later.
     firsts: fc.integer({ min: 3, max: 9 }),
     shards: fc.integer({ min: 1, max: 32 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(clusters, ({ zones, firsts, shards }) => {
       const began = clusterOf(zones.slice(0, firsts), [])
       let state = clusterOf(zones, placeShards(began.nodes, shards, 3))
@@ -68,7 +68,7 @@ test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-1
   )
 })
 
-test('each shard gets as many replicas as it should have, well spread (TOPOLOGY-12)', () => {
+test('each shard gets as many replicas as it should have, well spread (TOPOLOGY-12)', async () => {
   const factor = fc.constantFrom(1, 3, 5)
   const clusters = fc.record({
     zones: fc.array(fc.integer({ min: 0, max: 5 }), { minLength: 5, maxLength: 9 }),
@@ -76,7 +76,7 @@ test('each shard gets as many replicas as it should have, well spread (TOPOLOGY-
     before: factor,
     after: factor,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(clusters, ({ zones, shards, before, after }) => {
       const placement = placeShards(clusterOf(zones, []).nodes, shards, before)
       let state: Topology = clusterOf(zones, placement)

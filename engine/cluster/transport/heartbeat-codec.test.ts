@@ -43,8 +43,8 @@ const beatMessage: fc.Arbitrary<BeatMessage> = fc
     message: { ...drawn, from: memberId(from, fromNumber), to: memberId(to, toNumber) },
   })) as fc.Arbitrary<BeatMessage>
 
-test('each group’s heartbeat and answer is read as it was sent, read context and all (HOST-4)', () => {
-  fc.assert(
+test('each group’s heartbeat and answer is read as it was sent, read context and all (HOST-4)', async () => {
+  await fc.assert(
     fc.property(fc.array(beatMessage, { maxLength: 12 }), (messages) => {
       const read = beatFromWire(beats.decode(beats.encode(beatToWire(beatOf(messages)))), from, to)
       // Heartbeats come first; among them, and among the answers, the order is kept.
@@ -54,13 +54,13 @@ test('each group’s heartbeat and answer is read as it was sent, read context a
   )
 })
 
-test('notes of sleeping groups are read as they were written', () => {
+test('notes of sleeping groups are read as they were written', async () => {
   const note = record<SleepNotice>({
     group: fc.nat(65_535) as fc.Arbitrary<SleepNotice['group']>,
     term: natural as fc.Arbitrary<SleepNotice['term']>,
     index: natural as fc.Arbitrary<SleepNotice['index']>,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(list(note), list(note), (sleeps, asleep) => {
       const beat: NodeBeat = { messages: [], sleeps, asleep }
       assert.deepEqual(beatFromWire(beats.decode(beats.encode(beatToWire(beat))), from, to), beat)

@@ -27,9 +27,9 @@ const raftGroup = 5 as RaftGroupId
 const overTheWire = (messages: WireMessage[]): WireMessage[] =>
   frames.decode(frames.encode({ messages })).messages
 
-test('every message is read as it was sent, through the bytes of a frame', () => {
+test('every message is read as it was sent, through the bytes of a frame', async () => {
   const inFrames = message.filter(({ type }) => type !== 'InstallSnapshot')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(inFrames, { maxLength: 5 }), (sent) => {
       const wire = overTheWire(sent.map((one) => messageToWire(raftGroup, one)))
       const read = wire.map((one, i) => {
@@ -45,8 +45,8 @@ test('every message is read as it was sent, through the bytes of a frame', () =>
   )
 })
 
-test('a snapshot is announced by its stream: in a frame it is refused', () => {
-  const announced = fc.sample(
+test('a snapshot is announced by its stream: in a frame it is refused', async () => {
+  const announced = await fc.sample(
     message.filter(({ type }) => type === 'InstallSnapshot'),
     { numRuns: 5 },
   )
@@ -60,9 +60,9 @@ test('a snapshot is announced by its stream: in a frame it is refused', () => {
   }
 })
 
-test('a snapshot’s place and membership are read as they were sent', () => {
+test('a snapshot’s place and membership are read as they were sent', async () => {
   const metas = record({ index: natural, term: natural, membership }) as fc.Arbitrary<unknown>
-  fc.assert(
+  await fc.assert(
     fc.property(metas as fc.Arbitrary<SnapshotMeta>, (meta) => {
       const wire = snapshots.decode(snapshots.encode(snapshotToWire(meta)))
       assert.deepEqual(snapshotFromWire(wire), meta)

@@ -509,10 +509,10 @@ test('a source that precedes DNS keeps its names', async (t) => {
   }
 })
 
-test('any text in the files gives usable settings', () => {
+test('any text in the files gives usable settings', async () => {
   const words = 'search options ndots: ndots:3 hosts: [ ] # . ::1 192.0.2.1 \n \n'.split(' ')
   const texts = fc.array(fc.oneof(fc.constantFrom(...words), fc.string()), { size: 'medium' })
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (parts) => {
       const text = parts.join(' ')
       const files = { hosts: text, resolvConf: text, nsswitch: text, gaiConf: text }

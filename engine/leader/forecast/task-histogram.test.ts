@@ -41,7 +41,7 @@ const limitsToTry: readonly CountLimits[] = [
 ]
 
 test('FORECAST-1: the histogram equals the waiting tasks, however scans and flushes interleave', async (t) => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(change, { minLength: 15, maxLength: 30 }),
     fc.constantFrom(...limitsToTry),
     async (all, limits) => {

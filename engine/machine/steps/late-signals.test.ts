@@ -91,7 +91,7 @@ const passes = {
 
 const names = Object.keys(passes) as (keyof typeof passes)[]
 
-test('SIGNAL-4: a dead letter accepts a late signal if and only if no step may have begun', () => {
+test('SIGNAL-4: a dead letter accepts a late signal if and only if no step may have begun', async () => {
   const history = fc.array(fc.constantFrom(...names), { minLength: 1, maxLength: 4 })
   const throwCounts = fc.constantFrom(0, 0, 1, 12)
   const property = fc.property(
@@ -117,7 +117,7 @@ test('SIGNAL-4: a dead letter accepts a late signal if and only if no step may h
       )
     },
   )
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
 test('SIGNAL-5: a late signal overtakes its twin, but no outcome that came between them', () => {

@@ -25,7 +25,7 @@ test('only the target, the payload and the media type are content', () => {
   assert.deepEqual(differing, [4, 5, 6])
 })
 
-test('any bytes have the content of their copy', () => {
+test('any bytes have the content of their copy', async () => {
   const bytes = fc.uint8Array({ maxLength: 400, size: 'max' })
-  fc.assert(fc.property(bytes, (spec) => hasSameContent(define(spec), define(spec))))
+  await fc.assert(fc.property(bytes, (spec) => hasSameContent(define(spec), define(spec))))
 })

@@ -20,7 +20,7 @@ test('an invalid traceparent header is ignored', () => {
   for (const wrong of ['', ...zeros, ...others]) assert.equal(parse(wrong), undefined, wrong)
 })
 
-test('every parsed header yields a trace context that the API accepts', () => {
+test('every parsed header yields a trace context that the API accepts', async () => {
   const noise = fc.string({ unit: 'binary', maxLength: 3 })
   const traceparent = fc
     .tuple(fc.nat(valid.length), fc.nat(2), noise)
@@ -39,5 +39,5 @@ test('every parsed header yields a trace context that the API accepts', () => {
     violations.check()
     assert.equal(parseHeaders(traceContext)?.spanId, context.spanId)
   })
-  fc.assert(property, { numRuns: 1_000 })
+  await fc.assert(property, { numRuns: 1_000 })
 })

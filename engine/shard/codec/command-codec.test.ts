@@ -20,8 +20,8 @@ import { definition as layout, firstRetryPolicy } from './definition-codec.ts'
 
 const packr = new Packr({ useRecords: false, mapsAsObjects: false })
 
-test('a batch is read as it was written', () => {
-  fc.assert(
+test('a batch is read as it was written', async () => {
+  await fc.assert(
     fc.property(natural, fc.array(command, { maxLength: 6 }), (atMs, commands) => {
       const payload = encodeBatch(atMs, commands.map(commandToFields))
       assert.deepEqual(decodeBatch(payload), { atMs, commands })
@@ -30,8 +30,8 @@ test('a batch is read as it was written', () => {
   )
 })
 
-test('commands on their way to the leader are the commands of the entry', () => {
-  fc.assert(
+test('commands on their way to the leader are the commands of the entry', async () => {
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 6 }), (commands) => {
       const sent = packr.unpack(packr.pack(commands.map(commandToFields))) as CommandFields[]
       assert.deepEqual(sent.map(commandFromFields), commands)
@@ -40,8 +40,8 @@ test('commands on their way to the leader are the commands of the entry', () => 
   )
 })
 
-test('PEAK-4: the members of groups count as creations', () => {
-  fc.assert(
+test('PEAK-4: the members of groups count as creations', async () => {
+  await fc.assert(
     fc.property(fc.array(command), (commands) => {
       const created = commands.flatMap((one): readonly unknown[] => {
         if (one.type === 'CreateGroup' || one.type === 'AddChildren') return one.children
@@ -52,8 +52,8 @@ test('PEAK-4: the members of groups count as creations', () => {
   )
 })
 
-test('fields that a newer build added at the end are ignored', () => {
-  fc.assert(
+test('fields that a newer build added at the end are ignored', async () => {
+  await fc.assert(
     fc.property(command, fc.array(fc.oneof(natural, fc.string())), (drawn, more) => {
       const whole = [...commandToFields(drawn)]
       // A field that was added in a later version is stored as the placeholder 0 when it is absent.
@@ -89,15 +89,15 @@ test('what a newer build wrote is refused by name, never guessed', () => {
   assert.throws(() => decodeBatch(packr.pack([4, 1, []])), /format 4, this build reads up to 3/)
 })
 
-test('a definition is read as it was written; the first retry policy is one byte for ever', () => {
-  fc.assert(
+test('a definition is read as it was written; the first retry policy is one byte for ever', async () => {
+  await fc.assert(
     fc.property(definition, (drawn) => {
       const fields = packr.unpack(packr.pack(layout.encode(drawn))) as never
       assert.deepEqual(layout.decode(fields), drawn)
     }),
   )
   const equal = { ...firstRetryPolicy }
-  const drawn = fc.sample(definition, { numRuns: 1, seed: 1 })[0]
+  const drawn = (await fc.sample(definition, { numRuns: 1, seed: 1 }))[0]
   assert.ok(drawn !== undefined)
   assert.equal(layout.encode({ ...drawn, retry: equal })[3], 0)
   for (const name of Object.keys(equal) as (keyof typeof equal)[]) {

@@ -71,7 +71,7 @@ test('TOPOLOGY-17: a later command, or a field that must not be dropped, is refu
   for (const command of [raise, owed]) assert.deepEqual(older(command, 10), command)
 })
 
-test('TOPOLOGY-17: a command is treated alike, whether or not a newer one shares its call', () => {
+test('TOPOLOGY-17: a command is treated alike, whether or not a newer one shares its call', async () => {
   // Adding this command forces all commands to be decoded and searched. Otherwise that depends on
   // their stored fields.
   const newer = commandToFields({ ...create, reservation: { ...reservation, maxWaitMs: 1 } })
@@ -81,5 +81,5 @@ test('TOPOLOGY-17: a command is treated alike, whether or not a newer one shares
     if (together instanceof SchedulerError) assert.deepEqual(alone, together)
     else assert.deepEqual(alone, together.slice(0, 1))
   })
-  fc.assert(property, { numRuns: 400 })
+  await fc.assert(property, { numRuns: 400 })
 })

@@ -22,8 +22,8 @@ const event = fc.record(
 )
 const entry = fc.record({ index: natural, events: fc.array(event, { minLength: 1 }) })
 
-test('a row of events is read as it was written, in every format', () => {
-  fc.assert(
+test('a row of events is read as it was written, in every format', async () => {
+  await fc.assert(
     fc.property(fc.array(entry, { maxLength: 4 }), (entries) => {
       const expected = entries.flatMap(({ index, events }) =>
         events.map((one, place) => ({ ...one, index, place })),

@@ -33,33 +33,33 @@ import {
   type StoredMeta,
 } from './record-codec.ts'
 
-test('tasks, schedules and reservations are read as they were written', () => {
-  fc.assert(
+test('tasks, schedules and reservations are read as they were written', async () => {
+  await fc.assert(
     fc.property(task, (drawn) => assert.deepEqual(decodeTask(encodeTask(drawn)), drawn)),
     { numRuns: 300 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(schedule, (drawn) => {
       assert.deepEqual(decodeSchedule(encodeSchedule(drawn)), drawn)
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(reservationRecord, (drawn) =>
       assert.deepEqual(decodeReservation(encodeReservation(drawn)), drawn),
     ),
   )
 })
 
-test('a packed task is read as it was written, also after many others were packed', () => {
-  const drawn = fc.sample(task, { numRuns: 1_000 })
+test('a packed task is read as it was written, also after many others were packed', async () => {
+  const drawn = await fc.sample(task, { numRuns: 1_000 })
   const large = { ...(drawn[0] as TaskRecord), key: `a/${'ü'.repeat(70_000)}` }
   drawn.splice(500, 0, large)
   const packed = drawn.map((one) => encodeTask(one, 2))
   for (const [at, bytes] of packed.entries()) assert.deepEqual(decodeTask(bytes), drawn[at])
 })
 
-test('a packed task has the key of its bytes, whichever key the reader expects', () => {
-  const [drawn] = fc.sample(task, { numRuns: 1, seed: 1 })
+test('a packed task has the key of its bytes, whichever key the reader expects', async () => {
+  const [drawn] = await fc.sample(task, { numRuns: 1, seed: 1 })
   for (const key of ['a/b', 'a/é']) {
     const bytes = encodeTask({ ...(drawn as TaskRecord), key }, 2)
     for (const expected of [key, 'a/c', 'a/\u00c3\u00a9']) {
@@ -68,8 +68,8 @@ test('a packed task has the key of its bytes, whichever key the reader expects',
   }
 })
 
-test('a packed task that is cut short or goes on is refused, unless only rare parts are gone', () => {
-  for (const drawn of fc.sample(task, { numRuns: 30 })) {
+test('a packed task that is cut short or goes on is refused, unless only rare parts are gone', async () => {
+  for (const drawn of await fc.sample(task, { numRuns: 30 })) {
     const bytes = encodeTask(drawn, 2)
     const ends = Array.from({ length: bytes.length - 1 }, (_, at) => at + 1).filter((end) => {
       try {
@@ -83,8 +83,8 @@ test('a packed task that is cut short or goes on is refused, unless only rare pa
   }
 })
 
-test('FORMAT-1: a build fails at the meta row of a format that it does not know', () => {
-  const [members] = fc.sample(membership, { numRuns: 1, seed: 1 })
+test('FORMAT-1: a build fails at the meta row of a format that it does not know', async () => {
+  const [members] = await fc.sample(membership, { numRuns: 1, seed: 1 })
   const meta = { shard: emptyShardMeta, membership: defined(members, 'drawn'), format: 2 } as const
   const bytes = encodeMeta(meta)
   assert.deepEqual(decodeMeta(bytes), meta)
@@ -102,7 +102,7 @@ test('FORMAT-1: a build fails at the meta row of a format that it does not know'
   assert.throws(() => decodeMeta(newer), /feature level \d+, .* upgrade this node/)
 })
 
-test('the meta row is read as it was written', () => {
+test('the meta row is read as it was written', async () => {
   const session = record({ id: natural, nodeId: natural, ttlMs: natural, expiresAtMs: natural })
   const shard: fc.Arbitrary<ShardMeta> = record({
     appliedIndex: natural,
@@ -119,7 +119,7 @@ test('the meta row is read as it was written', () => {
     record({ namespace: text, queue: text, counts: list(natural) }),
   )
   const counted = fc.tuple(shard, counts).map(([plain, drawn]) => ({ ...plain, counts: drawn }))
-  fc.assert(
+  await fc.assert(
     fc.property(record({ shard: fc.oneof(shard, counted), membership }), (meta) => {
       assert.deepEqual(decodeMeta(encodeMeta(meta)), meta)
     }),
@@ -128,20 +128,20 @@ test('the meta row is read as it was written', () => {
   const made = until.map(([plain, creationsUntilMs]) => ({ ...plain, creationsUntilMs }))
   const raised = fc.oneof(shard, counted, made).map((plain) => ({ ...plain, level: 10 }))
   const stamped = raised.map((plain) => ({ ...plain, level: 12, stampedFrom: 7 }))
-  fc.assert(
+  await fc.assert(
     fc.property(record({ shard: fc.oneof(made, raised, stamped), membership }), (meta) => {
       assert.deepEqual(decodeMeta(encodeMeta(meta)), meta)
     }),
   )
   const payloadBytes = list(fc.tuple(text, natural))
-  fc.assert(
+  await fc.assert(
     fc.property(record({ shard: counted, membership, payloadBytes }), (meta) => {
       assert.deepEqual(decodeMeta(encodeMeta(meta)), meta)
     }),
   )
 })
 
-test('a row of the due index is read as it was written: time and number from its key', () => {
+test('a row of the due index is read as it was written: time and number from its key', async () => {
   const name = fc.string({ maxLength: 20 }).filter((text) => text.isWellFormed())
   const plain = {
     dueMs: fc.nat(2 ** 31 - 1),
@@ -157,7 +157,7 @@ test('a row of the due index is read as it was written: time and number from its
     record({ ...plain, extra: record(shared) }),
     record({ ...plain, extra: record({ ...shared, turn }) }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(rows, (row) => {
       const key = keys.dueKey(raftGroupId(3), row.dueMs, row.number)
       assert.deepEqual(decodeDueRow({ key, value: encodeDueValue(row) }), row)

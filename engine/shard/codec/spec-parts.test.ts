@@ -35,7 +35,7 @@ const spec = fc.record({
   retryPolicy: fc.option(fc.constant({ ignoreRetryAfter: true, maxRetryAfter: null, rules: [] })),
 })
 
-test('the parts are those that the whole decoder reads', () => {
+test('the parts are those that the whole decoder reads', async () => {
   const property = fc.property(spec, (drawn) => {
     const bytes = encodeSpec(drawn)
     const [whole, parts] = [decodeSpec(bytes), splitSpec(bytes)]
@@ -50,10 +50,10 @@ test('the parts are those that the whole decoder reads', () => {
     // This also fails if the message gets a field that the reader does not know.
     assert.deepEqual({ ...fields, headers: { ...headers } }, whole.target.webhook)
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })
 
-test('damaged bytes throw, or give parts that lie within them', () => {
+test('damaged bytes throw, or give parts that lie within them', async () => {
   const property = fc.property(spec, fc.nat(), fc.nat(255), (drawn, at, byte) => {
     const bytes = Buffer.from(encodeSpec(drawn))
     bytes[at % bytes.length] = byte
@@ -72,7 +72,7 @@ test('damaged bytes throw, or give parts that lie within them', () => {
     }
     for (const view of views) assert.ok(cut.includes(Buffer.from(view)))
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })
 
 test('a target is read anew when its bytes were changed in place', () => {

@@ -64,6 +64,7 @@ export class Groups implements ExtraWorkload {
   }
 
   // Each of the following methods is one script.
+  /* oxlint-disable no-unused-private-class-members -- `play` calls them by name. */
 
   /** Redrives failed tasks in random order until the whole family has succeeded. */
   private async redriven(root: Member): Promise<void> {
