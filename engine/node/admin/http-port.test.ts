@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import type { RequestListener } from 'node:http'
+import type { RequestListener, ServerResponse } from 'node:http'
 import { connect, createServer, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
@@ -27,6 +27,7 @@ async function open(
 ): Promise<{ port: HttpPort; dial: (text: string) => Promise<Socket> }> {
   const address = { host: '127.0.0.1', port: await freePort() }
   const port = await openHttpPort({ address, security: undefined, answer, ...more })
+  t.after(() => port.close())
   const dial = async (text: string): Promise<Socket> => {
     const socket = connect(address)
     t.after(() => socket.destroy())
@@ -69,8 +70,25 @@ test('idle connections are kept as long as asked, until the port is full (PORT-2
   const idle = await dial(get)
   assert.match(String(await once(idle, 'data')), /keep-alive: timeout=620\r/i)
   const closed = once(idle, 'close')
-  assert.match(String(await once(await dial(get), 'data')), /^HTTP\/1\.1 200 /)
+  const late = await dial(get.replace('\r\n', '\r\nconnection: close\r\n'))
+  assert.match(await text(late), /^HTTP\/1\.1 200 /)
   await closed
+  await port.close()
+})
+
+test('a full port keeps a connection whose second request is unanswered (PORT-2)', async (t) => {
+  const held = Promise.withResolvers<ServerResponse>()
+  const answer: RequestListener = ({ url }, response) =>
+    url === '/held' ? held.resolve(response) : response.end('x')
+  const { port, dial } = await open(t, answer, { connectionsMax: 2 })
+  const get = 'GET / HTTP/1.1\r\nhost: a\r\n\r\n'
+  const last = 'HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n'
+  const busy = await dial(`${get}GET /held ${last}`)
+  await once(busy, 'readable')
+  assert.match(await text(await dial(`GET / ${last}`)), /^HTTP\/1\.1 200 /)
+  const response = await held.promise
+  response.end('the held answer')
+  assert.match(await text(busy), /the held answer/)
   await port.close()
 })
 

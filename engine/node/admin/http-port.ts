@@ -4,7 +4,7 @@
 //   PORT-2. Idle connections do not keep new clients out: they are closed before the port is
 //       full. Long polls cannot fill it either (POLL-1), so its limit is a last resort.
 
-import { createServer, type RequestListener } from 'node:http'
+import { createServer, type RequestListener, type Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { computeHttpConnectionsMax } from '#engine/api/request/call-capacity'
 import { createPort, type PortSecurity } from '#engine/cluster/tls/secure-port'
@@ -56,12 +56,13 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     },
     options.answer,
   )
+  const closeIdle = trackIdleConnections(server)
   const sockets = new Set<Socket>()
   const listener = createPort(options.security, (socket) => void server.emit('connection', socket))
   listener.maxConnections = options.connectionsMax ?? computeHttpConnectionsMax()
   // The port may have filled up with busy connections that have become idle since (PORT-2).
   listener.on('drop', () => {
-    server.closeIdleConnections()
+    closeIdle()
     options.onFull?.(listener.maxConnections)
   })
   // Track the sockets here, because the HTTP server does not know about connections that have sent
@@ -70,7 +71,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     socket.setKeepAlive(true, probeAfterMs)
-    if (sockets.size >= nearlyFullShare * listener.maxConnections) server.closeIdleConnections()
+    if (sockets.size >= nearlyFullShare * listener.maxConnections) closeIdle()
   })
   await new Promise<void>((resolve, reject) => {
     listener.once('error', reject)
@@ -88,5 +89,30 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
           for (const socket of sockets) socket.destroy()
         }, closeGraceMs).unref()
       }),
+  }
+}
+
+/**
+ * Returns a function that closes the connections whose requests have all been answered. Node's own
+ * `closeIdleConnections` also closes those whose first request has not been read yet, so a nearly
+ * full port would turn every new client away.
+ */
+function trackIdleConnections(server: Server): () => void {
+  const idle = new Set<Socket>()
+  // A client may send its next request before it has the previous answer.
+  const unanswered = new WeakMap<Socket, number>()
+  const count = (socket: Socket, change: number): void => {
+    const left = (unanswered.get(socket) ?? 0) + change
+    unanswered.set(socket, left)
+    if (left === 0 && !socket.destroyed) idle.add(socket)
+    else idle.delete(socket)
+  }
+  server.on('connection', (socket: Socket) => socket.once('close', () => idle.delete(socket)))
+  server.prependListener('request', ({ socket }, response) => {
+    count(socket, 1)
+    response.once('finish', () => count(socket, -1))
+  })
+  return () => {
+    for (const socket of idle) socket.destroy()
   }
 }
