@@ -24,9 +24,11 @@ import { constants } from 'node:os'
 import { delimiter, dirname, isAbsolute, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const nodeMajorMin = 24
-/** This is the first release of Node 24 with long-term support. */
-const nodeMinorMin = 11
+const nodeMajor = 26
+/** This is the oldest release that the tests run, as conda-forge's build. */
+const nodeMinorMin = 10
+/** Earlier releases ran on Node 24, so it is still accepted where Node 26 cannot be used. */
+const fallbackMajorMin = 24
 const omitDev = '--omit=dev'
 /** npm is silent while it installs, so a progress line is printed at this interval. */
 const progressEveryMs = 5_000
@@ -104,26 +106,29 @@ async function main() {
 }
 
 /**
- * Points node_modules/.bin/node at an installed Node 24. The pinned copy from npm is only the
+ * Points node_modules/.bin/node at an installed Node 26. The pinned copy from npm is only the
  * fallback, because it is uploaded by a third party and not by the Node.js project.
  */
 async function chooseNode() {
-  const installed = findInstalledNode()
-  if (installed !== undefined) return linkNode(installed)
+  const installed = findInstalledNode(
+    (major, minor) => major === nodeMajor && minor >= nodeMinorMin,
+  )
+  if (installed !== undefined) return linkNode(installed.execPath)
   if (isNodeLocked && existsSync(lockedNode)) linkNode(lockedNode)
   const problem = (await fetchPinnedNode()) ?? pinnedNodeProblem()
   if (problem !== undefined) fallBackToOwnNode(problem)
 }
 
-function findInstalledNode() {
+function findInstalledNode(isAccepted) {
   // The command may be a version manager's shim, which selects another Node in another folder.
   const describe = ['--print', 'process.version + " " + process.execPath']
   for (const folder of new Set((process.env['PATH'] ?? '').split(delimiter))) {
     const command = join(folder, 'node')
     if (!isAbsolute(folder) || folder.includes('node_modules') || !existsSync(command)) continue
     const { stdout } = spawnSync(command, describe, { encoding: 'utf8' })
-    const [, major, minor, binary] = /^v(\d+)\.(\d+)\.\d+ (.+)/.exec(stdout ?? '') ?? []
-    if (Number(major) === nodeMajorMin && Number(minor) >= nodeMinorMin) return binary
+    const [, version, major, minor, execPath] =
+      /^(v(\d+)\.(\d+)\.\d+) (.+)/.exec(stdout ?? '') ?? []
+    if (isAccepted(Number(major), Number(minor))) return { version, execPath }
   }
   return undefined
 }
@@ -308,23 +313,28 @@ function pinnedNodeProblem() {
   const ran = spawnSync(nodeLink, ['--version'], { encoding: 'utf8' })
   if (ran.error !== undefined || ran.status !== 0) {
     const why = ran.error?.message ?? ran.stderr.trim()
-    return `node_modules/.bin/node does not run here (it needs glibc 2.28 or macOS 13.5): ${why}`
+    const needs = 'macOS 13.5, or glibc 2.28 and libatomic: on Debian, "apt install libatomic1"'
+    return `node_modules/.bin/node does not run here (it needs ${needs}): ${why}`
   }
   const version = ran.stdout.trim()
-  if (parseMajor(version) >= nodeMajorMin) return undefined
-  return `node_modules/.bin/node is ${version}, not ${nodeMajorMin} or later; remove node_modules`
+  if (parseMajor(version) >= nodeMajor) return undefined
+  return `node_modules/.bin/node is ${version}, not ${nodeMajor} or later; remove node_modules`
 }
 
-/** Uses the Node.js that runs this script if it is recent enough. */
+/** Uses the user's own Node.js if it is recent enough. */
 function fallBackToOwnNode(problem) {
-  if (parseMajor(process.version) < nodeMajorMin) {
+  // After a `git pull`, this script may run on the previous pinned Node, which npm has just deleted.
+  const own = process.execPath.startsWith(modules)
+    ? findInstalledNode((major) => major >= fallbackMajorMin)
+    : process
+  if (own === undefined || parseMajor(own.version) < fallbackMajorMin) {
     throw new SetupFailure(
-      `${problem}; and yours is ${process.version}. ` +
-        `What to do: put Node ${nodeMajorMin} or later first in your PATH (see .nvmrc), try again`,
+      `${problem}; and yours is ${own?.version ?? `older than Node ${fallbackMajorMin}`}. ` +
+        `What to do: put Node ${nodeMajor} or later first in your PATH (see .nvmrc), try again`,
     )
   }
-  linkNode(process.execPath)
-  console.error(`setup: ${problem}; using yours, ${process.version}`)
+  linkNode(own.execPath)
+  console.error(`setup: ${problem}; using yours, ${own.version}`)
 }
 
 /** Runs a script, forwards signals to it, and adopts its exit code. */

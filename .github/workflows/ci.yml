@@ -37,7 +37,8 @@ jobs:
     # They also create user and network namespaces and mount file systems, which needs a privileged
     # container. The init process reaps the nodes that they kill.
     container:
-      image: node:20-bookworm
+      # The quick job starts from Node 20, to check that the scripts fetch the pinned Node.
+      image: node:${{ matrix.suite == 'quick' && 20 || 26 }}-bookworm
       options: --privileged --init
     env:
       SCHEDD_SERVERS: required
@@ -52,7 +53,7 @@ jobs:
       - name: Install the tools that the tests do not fetch
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends default-jdk-headless iproute2 python3-venv systemd
+          apt-get install --yes --no-install-recommends iproute2 python3-venv systemd
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

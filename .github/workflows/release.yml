@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     # The image takes its system files from the Debian on which it is built.
-    container: node:24-bookworm
+    container: node:26-bookworm
     env:
       SCHEDD_PUBLIC_URL: ${{ github.server_url }}/${{ github.repository }}
       TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}

@@ -1,4 +1,4 @@
-// Polyfills that let the engine, which is written for Node 24, run on Node 20. They are added only
+// Polyfills that let the engine, which is written for Node 26, run on Node 20. They are added only
 // to the globals of the test clusters' own thread, before the engine is loaded.
 
 import workerThreads from 'node:worker_threads'
