@@ -4,6 +4,7 @@
 
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { downloadDebianPackages } from './package-apt.ts'
 import { installProgram } from './package-debian.ts'
 import {
   architectures,
@@ -26,7 +27,14 @@ const userId = 65_532
  * The image needs the libraries that Node.js links to, a shell for the start scripts, and OpenSSL
  * for `schedctl certificate`.
  */
-const systemPackages = ['libc6', 'libgcc-s1', 'libstdc++6', 'busybox', 'openssl']
+export const systemPackages: readonly string[] = [
+  'libatomic1',
+  'libc6',
+  'libgcc-s1',
+  'libstdc++6',
+  'busybox',
+  'openssl',
+]
 const shellTools = 'sh cat cp df dirname du env grep kill ls mkdir mv ps readlink rm sleep timeout'
 const notNeeded = /\/(gconv|usr\/share\/(man|gcc|gdb|lintian)|doc\/[^/]+\/(?!copyright$).*)$/
 
@@ -84,7 +92,7 @@ async function programLayer(target: Target): Promise<string> {
 async function systemLayer(target: Target): Promise<string> {
   const unpacked = join(target.scratch, 'unpacked')
   const folder = join(target.scratch, 'system')
-  for (const file of await downloadSystem(target)) {
+  for (const file of await downloadDebianPackages(systemPackages, target.architecture)) {
     await runTool('dpkg-deb', ['-x', file, unpacked], 'dpkg')
     const control = await runTool('dpkg-deb', ['-f', file], 'dpkg')
     // Vulnerability scanners look in status.d if an image has no package manager.
@@ -111,34 +119,4 @@ async function systemLayer(target: Target): Promise<string> {
   await tar(['-rf', layer, '-C', folder, '--mode=700', 'var/lib/schedd'], userId)
   rmSync(unpacked, { recursive: true })
   return layer
-}
-
-/**
- * Downloads the system packages from this machine's apt sources. It uses a private apt state, so
- * that it can fetch another architecture.
- */
-async function downloadSystem({ scratch, architecture }: Target): Promise<string[]> {
-  const apt = join(scratch, 'apt')
-  const archives = join(apt, 'archives')
-  for (const folder of ['lists', 'archives']) {
-    mkdirSync(join(apt, folder, 'partial'), { recursive: true })
-  }
-  write(join(apt, 'status'), '')
-  const { debian } = architectures[architecture]
-  const options = [
-    `APT::Architecture=${debian}`,
-    `APT::Architectures=${debian}`,
-    `Dir::State::lists=${join(apt, 'lists')}`,
-    `Dir::State::status=${join(apt, 'status')}`,
-    `Dir::Cache=${apt}`,
-    'Debug::NoLocking=1',
-    'Acquire::Retries=3',
-    'Acquire::Languages=none',
-    ...(process.getuid?.() === 0 ? ['APT::Sandbox::User=root'] : []),
-  ].flatMap((option) => ['-o', option])
-  await runTool('apt-get', [...options, 'update'], 'apt')
-  const install = ['install', '--download-only', '--no-install-recommends', '--yes']
-  await runTool('apt-get', [...options, ...install, ...systemPackages], 'apt')
-  const files = readdirSync(archives).filter((name) => name.endsWith('.deb'))
-  return files.sort().map((name) => join(archives, name))
 }

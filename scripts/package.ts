@@ -16,6 +16,7 @@ import { parseArgs } from 'node:util'
 import { buildSteps, clientBuildSteps } from './build.ts'
 import { clientLibrary, libraries, readLibraryManifest } from './build-libraries.ts'
 import { commonJsFolder } from './npm-exports.ts'
+import { aptScratch } from './package-apt.ts'
 import { makeDebianPackage } from './package-debian.ts'
 import { gatherDependencies, strip } from './package-dependencies.ts'
 import {
@@ -35,6 +36,7 @@ import {
   writeChecksums,
 } from './package-files.ts'
 import { makeImage } from './package-image.ts'
+import { addLibatomic, libatomicFolder, libatomicMissing } from './package-libatomic.ts'
 import { writeManuals } from './package-manuals.ts'
 import {
   fetchCondaNode,
@@ -103,8 +105,9 @@ async function fetchNodeOnce(architecture: Architecture, options: Options): Prom
   const fetchNode = options.nodeSource === 'conda-forge' ? fetchCondaNode : fetchOfficialNode
   const node = await fetchNode(architecture, join(nodeScratch, architecture))
   await strip(globSync(join(node.folder, '{bin,lib}/*')), architecture)
-  nodes.set(architecture, node)
-  return node
+  const complete = await addLibatomic(node, architecture)
+  nodes.set(architecture, complete)
+  return complete
 }
 
 async function gatherNode({ architecture, home }: Target, options: Options): Promise<string> {
@@ -161,6 +164,11 @@ function gatherProgram({ home }: Target): string {
       'home=$(dirname "$(dirname "$(readlink -f "$0")")")',
       '# The home of the user schedd is the data directory, which must hold nothing else.',
       '[ "$HOME" != /var/lib/schedd ] || export NODE_DISABLE_COMPILE_CACHE=1',
+      '# Node needs libatomic, which minimal systems lack. Ask the loader if it finds one.',
+      'case $(LD_TRACE_LOADED_OBJECTS=1 "$home/node/bin/node" --version) in',
+      `*'${libatomicMissing}'*)`,
+      `  export LD_LIBRARY_PATH="\${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$home/node/${libatomicFolder}" ;;`,
+      'esac',
       `exec "$home/node/bin/node" "$home/${module}" "$@"`,
     ]
     write(join(home, 'bin', name), `${lines.join('\n')}\n`, 0o755)
@@ -222,7 +230,7 @@ export async function buildPackages(args: string[]): Promise<number> {
   for (const scratch of options.architectures) {
     rmSync(join(packages, scratch), { recursive: true, force: true })
   }
-  rmSync(nodeScratch, { recursive: true, force: true })
+  for (const scratch of [nodeScratch, aptScratch]) rmSync(scratch, { recursive: true, force: true })
   const took = formatSeconds(performance.now() - startedAt)
   console.log(`\n${passed ? 'packed dist/packages/' : 'FAILED'} after ${took}`)
   return passed ? 0 : 1

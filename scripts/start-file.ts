@@ -1,5 +1,8 @@
 // Generates the files in dist/bin/ that npm links as commands. They load on any version of Node.js,
-// and restart the program on the bundled Node.js if the current one is too old.
+// and restart the program on the bundled Node.js if the current one is too old. Node 24 is
+// still accepted, because earlier releases ran on it.
+
+import { libatomicFolder, libatomicMissing } from './package-libatomic.ts'
 
 export const commands = ['schedctl', 'schedd'] as const
 
@@ -14,7 +17,7 @@ export function startFile(name: (typeof commands)[number]): string {
 if (Number.parseInt(process.versions.node, 10) >= 24) {
 ${name === 'schedd' ? serveByDefault : ''}  await import('../cli/main.js')
 } else {
-  const { spawn } = await import('node:child_process')
+  const { spawn, spawnSync } = await import('node:child_process')
   const { existsSync } = await import('node:fs')
   const { createRequire } = await import('node:module')
   const { constants } = await import('node:os')
@@ -22,7 +25,7 @@ ${name === 'schedd' ? serveByDefault : ''}  await import('../cli/main.js')
   const { fileURLToPath } = await import('node:url')
   const refuse = () => {
     console.error(
-      '${name}: Node 24 or later is needed, and this is ' + process.version + '. ' +
+      '${name}: Node 26 (or at least 24) is needed, and this is ' + process.version + '. ' +
         'The Node that comes with schedd runs only on Linux x64 with glibc: install your own.',
     )
     process.exit(78)
@@ -35,7 +38,17 @@ ${name === 'schedd' ? serveByDefault : ''}  await import('../cli/main.js')
   } catch {
     refuse()
   }
-  const child = spawn(node, process.argv.slice(1), { stdio: 'inherit' })
+  const env = { ...process.env }
+  const traced = spawnSync(node, ['--version'], { env: { ...env, LD_TRACE_LOADED_OBJECTS: '1' } })
+  if (traced.stdout?.includes('${libatomicMissing}')) {
+    const spare = fileURLToPath(new URL('../node/${libatomicFolder}', import.meta.url))
+    if (!existsSync(spare)) {
+      console.error('${name}: its Node needs libatomic. On Debian, run "apt install libatomic1".')
+      process.exit(78)
+    }
+    env.LD_LIBRARY_PATH = [env.LD_LIBRARY_PATH, spare].filter(Boolean).join(':')
+  }
+  const child = spawn(node, process.argv.slice(1), { stdio: 'inherit', env })
   child.on('error', refuse)
   for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
   // A terminal sends SIGINT to the child too, and a second signal would cut its shutdown short.

@@ -25,11 +25,12 @@ interface Server extends Started {
   readonly url: string
 }
 
-const nest = ['common', 'core', 'platform-express', 'platform-fastify']
+const nest = ['common', 'core', 'platform-express']
 const packages = [
-  ...['hono@5.0.3', '@hono/node-server@2.1.13', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],
-  ...nest.map((name) => `@nestjs/${name}@12.6.3`),
-  ...['react@19.2.0', 'react-dom@19.2.0', '@types/react@19.2.2'],
+  ...['hono@5.0.9', '@hono/node-server@2.2.0', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],
+  ...nest.map((name) => `@nestjs/${name}@12.9.0`),
+  '@nestjs/platform-fastify@12.7.3',
+  ...['react@19.3.1', 'react-dom@19.3.1', '@types/react@19.3.5'],
 ]
 
 /**
@@ -37,7 +38,7 @@ const packages = [
  * its image library for every platform.
  */
 async function unpackNext(application: Application): Promise<string[]> {
-  const releases = ['next@16.5.3', '@next/swc-linux-x64-gnu@16.5.3', 'typescript@5.9.3']
+  const releases = ['next@16.5.3', '@next/swc-linux-x64-gnu@16.5.3', 'typescript@7.1.2']
   await application.unpack('site/node_modules', ...releases)
   const manifest = join(application.folder, 'site/node_modules/next/package.json')
   const { dependencies } = JSON.parse(readFileSync(manifest, 'utf8')) as { dependencies: object }

@@ -10,12 +10,15 @@ export interface DevCluster extends Started {
   readonly endpoint: string
 }
 
-/** Starts `npx schedd dev` on Node 20, and checks that it serves the dashboard and openapi.json. */
-export async function startDev(application: Application): Promise<DevCluster> {
+/** Starts `npx schedd dev`, and checks that it serves the dashboard and openapi.json. */
+export async function startDev(
+  application: Application,
+  node: NodeMajor = 20,
+): Promise<DevCluster> {
   // A node needs three consecutive ports, which `freePorts` returns unless one of them is in use.
   const ports = await freePortRange(3)
   const command = ['npx', '--no', 'schedd', 'dev', '--nodes', '1', '--port', `${ports[0]}`]
-  const started = await application.start(command)
+  const started = await application.start(command, { node })
   const output = await started.says(/Ctrl-C stops everything/)
   const dashboard = /dashboard (\S+)/.exec(output)?.[1] ?? ''
   const page = await (await fetch(dashboard)).text()
@@ -59,6 +62,7 @@ export const runtimes = [
   { node: 20, kind: 'cjs' },
   { node: 22, kind: 'cjs' },
   { node: 24, kind: 'mjs' },
+  { node: 26, kind: 'mjs' },
 ] as const
 
 /** Builds the statements that load each module's names. */

@@ -34,7 +34,7 @@ async function packRepository(t: TestContext): Promise<string> {
   // npm always compresses at the highest level, which is slow for the real program.
   clone.write(`${node}/bin/node`, `#!/bin/sh\nexec '${process.execPath}' "$@"\n`)
   chmodSync(join(clone.folder, node, 'bin/node'), 0o755)
-  await clone.run(['npm', 'pack', '--loglevel=error'], { node: 24 })
+  await clone.run(['npm', 'pack', '--loglevel=error'], { node: 26 })
   return `file:${clone.folder}/schedd-${version}.tgz`
 }
 
@@ -111,7 +111,7 @@ test("an application installs the server's tarball", withBuild, async (t) => {
   )
 
   await t.test('schedctl runs on each Node, and passes its exit code on', async () => {
-    for (const node of [20, 22, 24] as const) {
+    for (const node of [20, 22, 24, 26] as const) {
       const get = server.run(['node_modules/.bin/schedctl', '-e', endpoint, 'task', 'get', 'no'], {
         node,
       })
@@ -140,6 +140,13 @@ test("an application installs the server's tarball", withBuild, async (t) => {
     process.kill(-(dev.child.pid ?? Number.NaN), 'SIGINT')
     await dev.says(/\nstopped\n/)
     await dev.closed
+  })
+
+  await t.test("the server and the client run on the user's own Node 24", async () => {
+    rmSync(join(server.folder, '.schedd'), { recursive: true })
+    const own = await startDev(server, 24)
+    await assertRunsTasks(server, { name: 'schedd', node: 24, kind: 'mjs', endpoint: own.endpoint })
+    await kill(own)
   })
 
   await t.test('the repository installs in its place, under the name of the client', (t) =>
