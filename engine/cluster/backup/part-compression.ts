@@ -32,7 +32,8 @@ export function compressOffThread(chunk: Uint8Array): Promise<Uint8Array> {
     compressor.once('error', reject)
     compressor.write(chunk, (error) => {
       if (error) return reject(error)
-      resolve(compressor.read() as Buffer)
+      // A frame may lie in two buffers, and without a length Node 26 returns only the first.
+      resolve(compressor.read(compressor.readableLength) as Buffer)
       idleCompressors.push(compressor.off('error', reject))
     })
   })
