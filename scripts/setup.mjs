@@ -43,7 +43,7 @@ const platform = `${process.platform}-${process.arch}`
 // Each platform's Node.js is an npm package. The lock file can hold only one of them, because npm
 // refuses a second package with a `node` command. The others are pinned in node-pins.json.
 const isNodeLocked = platform === 'linux-x64'
-const nodePin = JSON.parse(readFileSync(join(root, 'scripts', 'node-pins.json'), 'utf8'))[platform]
+const nodePins = JSON.parse(readFileSync(join(root, 'scripts', 'node-pins.json'), 'utf8'))
 
 class SetupFailure extends Error {}
 
@@ -115,8 +115,8 @@ async function chooseNode() {
   )
   if (installed !== undefined) return linkNode(installed.execPath)
   if (isNodeLocked && existsSync(lockedNode)) linkNode(lockedNode)
-  const problem = (await fetchPinnedNode()) ?? pinnedNodeProblem()
-  if (problem !== undefined) fallBackToOwnNode(problem)
+  const problem = (await fetchPinnedNode(platform)) ?? pinnedNodeProblem()
+  if (problem !== undefined) await fallBackToOlderNode(problem)
 }
 
 function findInstalledNode(isAccepted) {
@@ -227,13 +227,14 @@ async function install({ omitsDev, extendsPartial }) {
 }
 
 /**
- * Makes node_modules/.bin/node the Node.js that node-pins.json names for this platform, and
+ * Makes node_modules/.bin/node the Node.js that node-pins.json has under this key, and
  * downloads it if necessary. Returns the reason if that is not possible.
  */
-async function fetchPinnedNode() {
+async function fetchPinnedNode(key) {
+  const nodePin = nodePins[key]
   if (nodePin === undefined) return undefined
   const release = `${nodePin.name}@${nodePin.version}`
-  const folder = join(modules, '.pinned-node', release)
+  const folder = join(modules, '.pinned-node', key, release)
   const binary = join(folder, 'package', 'bin', 'node')
   // The stamp is written last, so that an interrupted download is begun again.
   const stamp = join(folder, 'complete')
@@ -308,7 +309,7 @@ function explainNpm(ran, command = 'npm ci') {
 
 /** Why the pinned Node cannot be used here; undefined if it can. */
 function pinnedNodeProblem() {
-  if (!isNodeLocked && nodePin === undefined) return `no Node is pinned for ${platform}`
+  if (!isNodeLocked && !(platform in nodePins)) return `no Node is pinned for ${platform}`
   if (!existsSync(nodeLink)) return 'npm ci left no node_modules/.bin/node'
   const ran = spawnSync(nodeLink, ['--version'], { encoding: 'utf8' })
   if (ran.error !== undefined || ran.status !== 0) {
@@ -321,20 +322,25 @@ function pinnedNodeProblem() {
   return `node_modules/.bin/node is ${version}, not ${nodeMajor} or later; remove node_modules`
 }
 
-/** Uses the user's own Node.js if it is recent enough. */
-function fallBackToOwnNode(problem) {
+/** Uses the user's own Node.js if it is recent enough, or else one that needs no libatomic. */
+async function fallBackToOlderNode(problem) {
   // After a `git pull`, this script may run on the previous pinned Node, which npm has just deleted.
   const own = process.execPath.startsWith(modules)
     ? findInstalledNode((major) => major >= fallbackMajorMin)
     : process
-  if (own === undefined || parseMajor(own.version) < fallbackMajorMin) {
-    throw new SetupFailure(
-      `${problem}; and yours is ${own?.version ?? `older than Node ${fallbackMajorMin}`}. ` +
-        `What to do: put Node ${nodeMajor} or later first in your PATH (see .nvmrc), try again`,
-    )
+  if (own !== undefined && parseMajor(own.version) >= fallbackMajorMin) {
+    linkNode(own.execPath)
+    return console.error(`setup: ${problem}; using yours, ${own.version}`)
   }
-  linkNode(own.execPath)
-  console.error(`setup: ${problem}; using yours, ${own.version}`)
+  const spare = `${platform}-without-libatomic`
+  const hasSpare = problem.includes('libatomic.so') && spare in nodePins
+  if (hasSpare && (await fetchPinnedNode(spare)) === undefined) {
+    return console.error(`setup: ${problem}; using Node ${nodePins[spare].version}`)
+  }
+  throw new SetupFailure(
+    `${problem}; and yours is ${own?.version ?? `older than Node ${fallbackMajorMin}`}. ` +
+      `What to do: put Node ${nodeMajor} or later first in your PATH (see .nvmrc), try again`,
+  )
 }
 
 /** Runs a script, forwards signals to it, and adopts its exit code. */

@@ -84,10 +84,15 @@ function pretend(properties: Record<string, string>): Record<string, string> {
 }
 
 /**
- * Creates a project that pins a Node for macOS. That Node reports its use and then runs the real
- * one. `onPack` is what `npm pack` does before it delivers the package.
+ * Creates a project that pins a Node, by default for macOS. That Node reports its use and then runs
+ * the real one. `onPack` is what `npm pack` does before it delivers the package.
  */
-function createMacProject({ isGenuine = true, onPack = '' } = {}): Project {
+function createPinnedProject({
+  isGenuine = true,
+  onPack = '',
+  key = 'darwin-arm64',
+  onInstall = installWell,
+} = {}): Project {
   const source = mkdtempSync(join(folder, 'node-'))
   mkdirSync(join(source, 'package', 'bin'), { recursive: true })
   const node = `#!/bin/sh\necho on the pinned Node >&2\nexec ${process.execPath} "$@"\n`
@@ -96,10 +101,10 @@ function createMacProject({ isGenuine = true, onPack = '' } = {}): Project {
   assert.equal(spawnSync('tar', ['-czf', archive, '-C', source, 'package']).status, 0)
   const hash = createHash('sha512').update(isGenuine ? readFileSync(archive) : 'another file')
   const pin = { name: 'mac-node', version: '26.0.0', integrity: `sha512-${hash.digest('base64')}` }
-  const npm = `if [ "$1" != pack ]; then ${installWell}; exit; fi
+  const npm = `if [ "$1" != pack ]; then ${onInstall}; exit; fi
     ${onPack}
     for last; do :; done; cp ${archive} "$last"`
-  return createProject(npm, { 'darwin-arm64': pin })
+  return createProject(npm, { [key]: pin })
 }
 
 const oldNodeOnMac = pretend({ platform: 'darwin', arch: 'arm64', version: 'v20.1.0' })
@@ -228,7 +233,7 @@ describe('setup', () => {
   })
 
   test("downloads another platform's Node once, and uses it also after npm has relinked", () => {
-    const project = createMacProject()
+    const project = createPinnedProject()
     const run = () => project.run(oldNodeOnMac, '--print', '6 * 7')
     assert.match(run().said, /installing Node 26\.0\.0 for darwin-arm64.*on the pinned Node.*42/s)
     assert.doesNotMatch(run().said, /installing/)
@@ -239,14 +244,14 @@ describe('setup', () => {
   })
 
   test('never runs a downloaded Node that has another hash', () => {
-    const result = createMacProject({ isGenuine: false }).run(oldNodeOnMac)
+    const result = createPinnedProject({ isGenuine: false }).run(oldNodeOnMac)
     assert.equal(result.code, 1)
     assert.match(result.said, /mac-node@26\.0\.0 does not have the hash/)
     assert.doesNotMatch(result.said, /on the pinned Node/)
   })
 
   test('uses a recent Node of the user if the pinned one cannot be downloaded', () => {
-    const project = createMacProject({ onPack: 'echo npm error code E404 >&2; exit 1' })
+    const project = createPinnedProject({ onPack: 'echo npm error code E404 >&2; exit 1' })
     const recent = project.run(pretend({ platform: 'darwin', arch: 'arm64', version: 'v24.0.0' }))
     assert.equal(recent.code, 0)
     assert.match(recent.said, /npm pack mac-node@26\.0\.0 failed.*using yours/)
@@ -276,6 +281,13 @@ describe('setup', () => {
     const result = createProject(installNode('exit 127')).run(pretend({ version: 'v24.0.0' }))
     assert.equal(result.code, 0)
     assert.match(result.said, /does not run here.*using yours, v24\.0\.0/)
+  })
+
+  test('downloads a Node that needs no libatomic if the machine has only Node 20', () => {
+    const onInstall = installNode('echo libatomic.so.1: cannot open >&2; exit 127')
+    const project = createPinnedProject({ key: 'linux-x64-without-libatomic', onInstall })
+    const result = project.run(pretend({ version: 'v20.1.0' }), '--print', '6 * 7')
+    assert.match(result.said, /apt install libatomic1.*using Node .*on the pinned Node.*42/s)
   })
 
   test("does not take the previous pinned Node, which npm has replaced, for the user's", () => {
