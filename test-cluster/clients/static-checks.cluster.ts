@@ -2,12 +2,11 @@
 // checkers on the Python client.
 
 import assert from 'node:assert/strict'
-import { globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { condaPackages } from '../servers/conda-packages.ts'
 import { goFor } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
+import { pypiPackages } from '../servers/pypi-packages.ts'
 import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { goModule, writePostgresWorkspace } from './drivers.ts'
 import { run } from './programs.ts'
@@ -31,10 +30,10 @@ test('mypy accepts the client, and refuses wrong arguments and results of jobs',
 
 test('pyright refuses wrong arguments and results of jobs', async (t) => {
   const python = await pythonFor(t, 'recent')
-  // The package's dependencies would be another Python and another Node.js.
-  const programs = await orSkip(t, condaPackages('pyright', ['--no-deps', 'pyright=1.1']))
-  if (python === undefined || programs === undefined) return
-  const [pyright = ''] = globSync(join(programs, '../**/pyright/dist/index.js'))
+  // The package's dependencies only serve to download another Node.js.
+  const tool = await orSkip(t, pypiPackages('pyright', ['--no-deps', 'pyright==1.1.414']))
+  if (python === undefined || tool === undefined) return
+  const pyright = join(tool.env['PYTHONPATH'] ?? '', 'pyright/dist/index.js')
   const command = [process.execPath, pyright, '--pythonpath', python, 'tests/job_types.py']
   assert.match(await run(command, place), /^0 errors/m)
 })

@@ -15,7 +15,7 @@ const sources = 'clients/python/src'
 
 /** Skips the test and returns undefined if griffe is not available. */
 async function listBreaks(t: TestContext, old: string, now: string): Promise<string[] | undefined> {
-  const python = await orSkip(t, pypiPackages('griffe', ['griffelib==2.4.1']))
+  const python = await orSkip(t, pypiPackages('griffe', ['griffelib==2.5.0']))
   if (python === undefined) return undefined
   const project = { cwd: import.meta.dirname, env: python.env, signal: t.signal }
   const output = await run(project, [python.path, 'compare-python.py', old, now])

@@ -222,7 +222,7 @@ class DjangoApp(App):
         """Gives the attempt its own ORM thread and connections, like an async view."""
         if in_eager_job.get():
             return await run()
-        async with ThreadSensitiveContext():  # type: ignore[no-untyped-call]
+        async with ThreadSensitiveContext():
             try:
                 return await run()
             finally:
