@@ -5,6 +5,7 @@ import enum
 import importlib.util
 import json
 import sys
+import tempfile
 import unittest
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
@@ -12,6 +13,7 @@ from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, NewType, Optional, TypedDict, Union
+from unittest import mock
 from uuid import UUID, uuid4
 
 from schedd import App, InvalidPayload, Job, SchedulerError
@@ -100,6 +102,22 @@ class UnknownNamesTest(unittest.TestCase):
         job = App("test").job(take)
         arrived = decode_arguments(job, encode_payload(job, [ID], Plan.PRO))
         self.assertEqual(arrived, {"ids": [ID], "plan": Plan.PRO})
+
+    @unittest.skipIf(sys.version_info < (3, 15), "there are no lazy imports")
+    def test_a_type_may_be_imported_lazily_from_a_module_that_imports_the_job(self) -> None:
+        sources = {
+            "shop_models": "import enum, shop_jobs\nclass Size(enum.Enum):\n  BIG = 'big'",
+            "shop_jobs": "import schedd\nlazy from shop_models import Size\n"
+            "@schedd.App('shop').job\ndef ship(size: Size): ...",
+        }
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        for name, source in sources.items():
+            Path(folder, f"{name}.py").write_text(source)
+            self.addCleanup(sys.modules.pop, name, None)
+        with mock.patch.object(sys, "path", [folder, *sys.path]):
+            models = importlib.import_module("shop_models")
+        job, size = models.shop_jobs.ship, models.Size.BIG
+        self.assertEqual(decode_arguments(job, encode_payload(job, size)), {"size": size})
 
 
 class Refund(TypedDict):

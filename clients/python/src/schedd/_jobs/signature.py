@@ -87,8 +87,9 @@ class Signature:
         self._has_warned = False
         # These codecs only check the annotations, and are not kept. An annotation may name a class
         # that is defined later in the module, and that would count as Any for good. Pydantic raises
-        # NameError for such a class.
-        with contextlib.suppress(NameError):
+        # NameError for such a class. A lazy import raises ImportError while its module is still
+        # being imported, as when the models import their jobs.
+        with contextlib.suppress(NameError, ImportError):
             self._build_codecs()
 
     def check(self) -> None:
