@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { DriverOptions } from '../conformance/driver-process.ts'
 import { debianPackages } from '../servers/debian-packages.ts'
-import { goFor } from '../servers/go.ts'
+import { goFor, goVersion } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { withFolderLock } from '../servers/tool-cache.ts'
@@ -67,6 +67,6 @@ export async function writePostgresWorkspace(t: TestContext): Promise<string | u
   const sources = join(packages.root, 'usr/share/gocode/src/github.com/lib/pq')
   const path = join(createScratchFolder(), 'go.work')
   const modules = `use ${goModule}\nuse ${join(goModule, 'internal/pgtest')}`
-  writeFileSync(path, `go 1.24\n${modules}\nreplace github.com/lib/pq => ${sources}\n`)
+  writeFileSync(path, `go ${goVersion}\n${modules}\nreplace github.com/lib/pq => ${sources}\n`)
   return path
 }

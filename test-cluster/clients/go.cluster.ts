@@ -1,7 +1,7 @@
 // Runs the Go client's own tests, with the node, the test kit and the database that they need.
 
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import {
@@ -53,6 +53,15 @@ test('go test passes, against a node with mutual TLS and API keys', async (t) =>
     SCHEDD_TEST_CERT_KEY: client.keyFile,
   })
   assertAllRan(output)
+})
+
+test('with the oldest supported Go, go vet and the tests that need no node pass', async (t) => {
+  const go = await goFor(t, 'oldest')
+  if (go === undefined) return
+  const [, supported] = /^go (.*)/m.exec(readFileSync(join(goModule, 'go.mod'), 'utf8')) ?? []
+  assert.ok((await go.run('go version', goModule)).includes(` go${supported}.`))
+  const output = await go.run(`go vet ./...; ${goTest}`, goModule, { SEED: String(firstSeed) })
+  assert.match(output, /--- PASS/)
 })
 
 test('the PostgreSQL store works with a real server and driver', async (t) => {

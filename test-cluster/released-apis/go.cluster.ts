@@ -7,13 +7,13 @@ import { type TestContext, test } from 'node:test'
 import { checkout, run } from '../released-programs/project.ts'
 import { firstRelease, unpackReleased } from '../released/released-program.ts'
 import { goProgram } from '../servers/go-programs.ts'
-import { goFor } from '../servers/go.ts'
+import { goFor, goVersion } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { withColdCache } from '../servers/tool-cache.ts'
 import { assertOnlyKnownBreaks, comparedReleases } from './known-breaks.ts'
 import { writeSources } from './planted-sources.ts'
 
-const tool = 'golang.org/x/exp/cmd/apidiff@v0.0.0-20250620022241-b7579e27df2b'
+const tool = 'golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f'
 const sources = 'clients/go'
 
 /** Skips the test and returns undefined if Go or apidiff is not available. */
@@ -44,7 +44,7 @@ for (const release of comparedReleases.filter((one) => one !== firstRelease)) {
 test('a struct that can no longer be compared is noticed', withColdCache, async (t) => {
   const writeModule = (more: string): string =>
     writeSources(t, {
-      'go.mod': 'module planted.invalid/shop\ngo 1.24',
+      'go.mod': `module planted.invalid/shop\ngo ${goVersion}`,
       'tasks/task.go': `package tasks\ntype Task struct { ID string; ${more} }`,
     })
   const breaks = await listBreaks(t, writeModule(''), writeModule('Tags []string'))

@@ -4,7 +4,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { fetchGoToolchain } from './go.ts'
+import { findLatestGo, goVersion } from './go.ts'
 import { fetchIntoCache } from './tool-cache.ts'
 
 const buildTimeoutMs = 500_000
@@ -13,13 +13,13 @@ const buildFlags = ['-modcacherw', '-gcflags=all=-N -l -dwarf=false', '-ldflags=
 
 /** Returns the program `name` of a module, given as `path@version`. Rejects with a MissingTool. */
 export async function goProgram(name: string, module: string): Promise<string> {
-  const toolchain = await fetchGoToolchain()
+  const GOROOT = await findLatestGo()
   const folder = await fetchIntoCache({
     tool: name,
-    key: [module, process.arch],
+    key: [module, goVersion, process.arch],
     fetch: async (GOBIN) => {
-      const own = { GOROOT: join(toolchain, '../go'), GOTOOLCHAIN: 'local', CGO_ENABLED: '0' }
-      await promisify(execFile)(join(toolchain, 'go'), ['install', ...buildFlags, module], {
+      const own = { GOROOT, GOTOOLCHAIN: 'local', CGO_ENABLED: '0' }
+      await promisify(execFile)(join(GOROOT, 'bin/go'), ['install', ...buildFlags, module], {
         env: { ...process.env, ...own, GOBIN, GOGC: '400' },
         timeout: buildTimeoutMs,
       })

@@ -1,12 +1,20 @@
-// Provides the oldest Go toolchain that the Go client supports. Its environment forbids downloads,
-// and enables the race detector if a C compiler is available.
+// Provides the latest Go toolchain, and the oldest one that the Go client supports. Their
+// environment forbids downloads. The latest has the race detector if a C compiler is available.
 
 import { execFile, spawnSync } from 'node:child_process'
+import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
+import { promisify } from 'node:util'
 import { condaPackages } from './conda-packages.ts'
+import { findInstalled } from './installed.ts'
 import { MissingTool, orSkip } from './missing-tool.ts'
-import { withFolderLock } from './tool-cache.ts'
+import { fetchIntoCache, withFolderLock } from './tool-cache.ts'
+
+/** The language version of the latest toolchain, for the `go` line of a workspace or module. */
+export const goVersion = '1.27'
+const fetchedRelease = `go${goVersion}.5`
+const fetchTimeoutMs = 300_000
 
 /**
  * All commands have the same flags, so that they share Go's build cache. With -trimpath, so do
@@ -23,35 +31,62 @@ export interface Go {
   run(script: string, cwd: string, env?: NodeJS.ProcessEnv): Promise<string>
 }
 
-/** Returns the folder with Go's programs. Rejects with {@link MissingTool}. */
-export function fetchGoToolchain(): Promise<string> {
-  return condaPackages('go', ['go-nocgo=1.24'])
+/** Returns the GOROOT of the latest Go, installed or fetched. Rejects with {@link MissingTool}. */
+export async function findLatestGo(): Promise<string> {
+  const own = findInstalled('go', { versionMin: goVersion, versionArgs: ['version'] })
+  if (own !== undefined) return (await promisify(execFile)(own, ['env', 'GOROOT'])).stdout.trim()
+  // conda-forge gets a new Go months late, but an older Go can download it as a module.
+  const oldest = await fetchOldestGo()
+  const folder = await fetchIntoCache({
+    tool: 'go',
+    key: [fetchedRelease, process.arch],
+    fetch: async (GOMODCACHE) => {
+      const own = { GOROOT: oldest, GOTOOLCHAIN: fetchedRelease, GOFLAGS: '-modcacherw' }
+      await promisify(execFile)(join(oldest, 'bin/go'), ['version'], {
+        env: { ...process.env, ...own, GOMODCACHE },
+        timeout: fetchTimeoutMs,
+      })
+    },
+    checkFetcher: () => {},
+  })
+  const [root = ''] = globSync(join(folder, 'golang.org/toolchain@*'))
+  return root
+}
+
+async function fetchOldestGo(): Promise<string> {
+  return join(await condaPackages('go', ['go-nocgo=1.24']), '../go')
+}
+
+/** The race detector needs a C compiler and the C library's headers. */
+async function canDetectRaces(t: TestContext): Promise<boolean> {
+  if (spawnSync('gcc', ['-E', '-'], { input: '#include <stdlib.h>\n' }).status === 0) return true
+  const missing = new MissingTool('gcc', "not on PATH, or without the C library's headers")
+  await t.test('the race detector is on', (sub) => orSkip(sub, Promise.reject(missing)))
+  return false
 }
 
 /** Skips the test and returns undefined if Go is not available. */
-export async function goFor(t: TestContext): Promise<Go | undefined> {
-  const programs = await orSkip(t, fetchGoToolchain())
-  if (programs === undefined) return undefined
-  // The race detector needs a C compiler and the C library's headers.
-  const probe = spawnSync('gcc', ['-E', '-'], { input: '#include <stdlib.h>\n' })
-  const hasCompiler = probe.status === 0
-  if (!hasCompiler) {
-    const missing = new MissingTool('gcc', "not on PATH, or without the C library's headers")
-    await t.test('the race detector is on', (sub) => orSkip(sub, Promise.reject(missing)))
-  }
+export async function goFor(
+  t: TestContext,
+  which: 'oldest' | 'latest' = 'latest',
+): Promise<Go | undefined> {
+  const root = await orSkip(t, which === 'oldest' ? fetchOldestGo() : findLatestGo())
+  if (root === undefined) return undefined
+  // The detector makes compiling much slower, and one toolchain is enough to find a race.
+  const detectsRaces = which === 'latest' && (await canDetectRaces(t))
   const env = {
     ...process.env,
-    PATH: `${programs}:${process.env['PATH']}`,
-    GOROOT: join(programs, '../go'),
+    PATH: `${join(root, 'bin')}:${process.env['PATH']}`,
+    GOROOT: root,
     GOENV: 'off',
     GOTOOLCHAIN: 'local',
     GOPROXY: 'off',
     GOSUMDB: 'off',
     GOWORK: 'off',
-    GOFLAGS: [...buildFlags, ...(hasCompiler ? ['-race'] : [])].join(' '),
+    GOFLAGS: [...buildFlags, ...(detectsRaces ? ['-race'] : [])].join(' '),
     // The compiler is faster if it collects garbage less often.
     GOGC: '400',
-    CGO_ENABLED: hasCompiler ? '1' : '0',
+    CGO_ENABLED: detectsRaces ? '1' : '0',
     CC: 'gcc',
     GORACE: 'atexit_sleep_ms=0',
   }
@@ -65,9 +100,6 @@ export async function goFor(t: TestContext): Promise<Go | undefined> {
       })
     })
   // Jobs that begin together with an empty cache would each compile the same packages.
-  await withFolderLock(
-    programs,
-    async () => void (await run('go build net/http testing', programs)),
-  )
+  await withFolderLock(root, async () => void (await run('go build net/http testing', root)))
   return { env, run }
 }

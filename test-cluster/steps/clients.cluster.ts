@@ -20,7 +20,7 @@ import { buildCache, createScratchFolder } from '../clients/programs.ts'
 import type { DriverOptions } from '../conformance/driver-process.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { debianPackages } from '../servers/debian-packages.ts'
-import { goFor } from '../servers/go.ts'
+import { goFor, goVersion } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { pythonEnv, pythonFor } from '../servers/python.ts'
 import { withFolderLock } from '../servers/tool-cache.ts'
@@ -66,7 +66,7 @@ const clients: Readonly<Record<string, Prepare>> = {
       join(import.meta.dirname, 'go'),
     ]
     const modules = `use ${goModule}\nuse ${module}\nreplace golang.org/x/sync => ${sources}`
-    writeFileSync(GOWORK, `go 1.24\n${modules}\n`)
+    writeFileSync(GOWORK, `go ${goVersion}\n${modules}\n`)
     const command = join(buildCache, 'go-step-worker')
     await withFolderLock(module, async () => {
       await go.run(`go build -o '${command}' .`, module, { GOWORK })

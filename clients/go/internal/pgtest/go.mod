@@ -1,7 +1,7 @@
 // A module of its own, so that the client does not depend on a database driver.
 module schedd.invalid/schedd.git/clients/go/internal/pgtest
 
-go 1.24
+go 1.27
 
 require (
 	github.com/lib/pq v1.10.7
