@@ -124,7 +124,7 @@ test('Python: code from the last release calls a node', async (t) => {
 test('Java: the generated task service compiles and calls a node', async (t) => {
   const project = await projectFor(t)
   if (project === undefined) return
-  if ((await orSkip(t, installed('javac'))) === undefined) return
+  if ((await orSkip(t, installed('javac', { versionMin: '25.0' }))) === undefined) return
   await project.run(commandsFor('Java'))
   // By default javac compiles the task service and what it needs. The rest takes another minute.
   const others = process.env['JAVA_ALL'] === '1' ? "$(find generated -name '*.java')" : ''
@@ -132,7 +132,9 @@ test('Java: the generated task service compiles and calls a node', async (t) => 
   await project.run(`
     javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xmn512m -proc:none -g:none \\
       -d classes ${classPath} -sourcepath generated ${others} "$HERE/call-task.java"`)
-  assert.equal(await project.run(`java ${classPath} CallTask ${await endpointFor(t)}`), pending)
+  // Netty loads a native library and uses sun.misc.Unsafe, and Java warns of both unless allowed.
+  const java = 'java --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
+  assert.equal(await project.run(`${java} ${classPath} CallTask ${await endpointFor(t)}`), pending)
 })
 
 test('Go: without a module, the code is generated in the output folder', async (t) => {

@@ -10,6 +10,7 @@ import { findInstalled } from './installed.ts'
 import { fetchIntoCache } from './tool-cache.ts'
 
 const fetchTimeoutMs = 400_000
+const recentJava = { versionMin: '25.0' }
 const copyGoal = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies'
 
 /** These flags save most of the CPU time of a short-lived JVM, at the cost of its peak speed. */
@@ -21,16 +22,17 @@ export const quickStartFlags: readonly string[] = [
   '-XX:-BytecodeVerificationRemote',
 ]
 
-/** Returns the path of Java 17 or later, or of its compiler. Rejects with a `MissingTool`. */
+/** Returns the path of Java 25 or later, or of its compiler. Rejects with a `MissingTool`. */
 export async function findJava(program: 'java' | 'javac' = 'java'): Promise<string> {
-  return findInstalled(program, { versionMin: '17.0' }) ?? join(await fetchJavaAndMaven(), program)
+  return findInstalled(program, recentJava) ?? join(await fetchJavaAndMaven(), program)
 }
 
 /** Returns the path of Maven, and its environment. Rejects with a `MissingTool`. */
 export async function findMaven(): Promise<{ maven: string; env: NodeJS.ProcessEnv }> {
   const env: NodeJS.ProcessEnv = { ...process.env }
   env['MAVEN_OPTS'] = [env['MAVEN_OPTS'] ?? '', ...quickStartFlags].join(' ')
-  let maven = findInstalled('mvn')
+  // An installed Maven compiles with the installed Java, which may be too old.
+  let maven = findInstalled('javac', recentJava) && findInstalled('mvn')
   if (maven === undefined) {
     const programs = await fetchJavaAndMaven()
     maven = join(programs, 'mvn')
@@ -40,7 +42,7 @@ export async function findMaven(): Promise<{ maven: string; env: NodeJS.ProcessE
 }
 
 function fetchJavaAndMaven(): Promise<string> {
-  return condaPackages('java', ['openjdk=21', 'maven=3'])
+  return condaPackages('java', ['openjdk=25', 'maven=3'])
 }
 
 /**
