@@ -4,6 +4,8 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { Redis } from 'ioredis'
+import type { PublisherOptions } from '#engine/delivery/brokers/publisher'
+import { openNode } from '#engine/delivery/brokers/redis-node'
 import { freePorts } from '#engine/kernel/free-ports'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { startRedis, startSentinel } from '../servers/redis.ts'
@@ -26,6 +28,17 @@ async function started(t: TestContext, ...args: string[]): Promise<[port: number
 test('Redis', async (t) => {
   const broker = await serverFor(t, startRedisBroker)
   if (broker !== undefined) await runFailureSuite(t, broker)
+})
+
+test('a server cannot send the node to another address (EGRESS-1)', async (t) => {
+  const [port] = await started(t)
+  if (port === 0) return
+  const endpoint = { host: '127.0.0.1', address: '127.0.0.1', port }
+  const options = { endpoint, tls: false, options: {}, openTimeoutMs: 30_000 }
+  const { redis } = await openNode({ Redis }, options as PublisherOptions)
+  t.after(() => redis.disconnect())
+  // Only commercial servers announce such a move, so this checks that the library ignores them.
+  assert.equal(redis.options.maintNotifications, 'disabled')
 })
 
 test('a Sentinel is named as the mistake, and passed over', async (t) => {

@@ -33,6 +33,8 @@ export async function openNode(
     connectTimeout: openTimeoutMs,
     lazyConnect: true,
     retryStrategy: () => null,
+    // Otherwise the server could send the library to an address that the guard refuses (EGRESS-1).
+    maintNotifications: 'disabled',
     // The ready check needs INFO, which a user may be denied; `queryRole` and PING do not.
     enableReadyCheck: false,
     // A command is sent over this connection or not at all.
