@@ -1,7 +1,12 @@
 // Client authentication and transport security: TLS, API keys and JWTs for gRPC.
 
 import { isIP } from 'node:net'
-import { checkServerIdentity, type PeerCertificate, type SecureContext } from 'node:tls'
+import {
+  checkServerIdentity,
+  type ConnectionOptions,
+  type PeerCertificate,
+  type SecureContext,
+} from 'node:tls'
 import { ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
 import { invalidArgument } from '../base/errors.ts'
 import { createWarningEmitter, type Warning } from '../base/warnings.ts'
@@ -94,11 +99,11 @@ export function createClientSecurity(
 // oxlint-disable no-underscore-dangle -- grpc-js names the methods of its credentials so.
 
 /**
- * Wraps credentials from the application's copy of grpc-js. This package bundles its own copy,
- * whose `instanceof` check would reject them.
+ * Wraps the application's credentials. They may come from its own copy of grpc-js, while this
+ * package bundles another, whose `instanceof` check would reject them.
  */
 function adaptCredentials(given: AnyChannelCredentials): ChannelCredentials {
-  if (given instanceof ChannelCredentials) return given
+  if (given instanceof ChannelCredentials && !given._isSecure()) return given
   const foreign = given as ChannelCredentials
   if (typeof foreign._createSecureConnector === 'function') return new CredentialsAdapter(foreign)
   throw invalidArgument(
@@ -124,7 +129,12 @@ class CredentialsAdapter extends ChannelCredentials {
   }
 
   override _createSecureConnector(...args: Parameters<NewConnector>): ReturnType<NewConnector> {
-    return this.foreign._createSecureConnector(...args)
+    const connector = this.foreign._createSecureConnector(...args)
+    // grpc-js sends an IP address as the server name, which Node 26 refuses. Its option for another
+    // name would also change the name that is checked. Without one, Node checks the address.
+    const { connectionOptions: tls } = connector as { connectionOptions?: ConnectionOptions }
+    if (tls !== undefined && isIP(tls.servername ?? '') !== 0) delete tls.servername
+    return connector
   }
 }
 

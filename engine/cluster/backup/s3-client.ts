@@ -206,7 +206,8 @@ export class S3Client {
 
 /** Returns the pool for these settings. A replaced CA file or proxy gets a new one. */
 async function findPool(uri: string | undefined, ca: string | undefined): Promise<Dispatcher> {
-  const { Agent, ProxyAgent } = await import('undici')
+  const { Agent } = await import('undici')
+  const { createProxyAgent } = await import('#engine/kernel/proxy-agent')
   const key = `${uri} ${ca}`
   const known = pools.get(key)
   if (known !== undefined) return known
@@ -221,7 +222,7 @@ async function findPool(uri: string | undefined, ca: string | undefined): Promis
   const pool =
     uri === undefined
       ? new Agent({ connect: tls, ...limits })
-      : new ProxyAgent({ uri, proxyTunnel: true, requestTls: tls, ...limits })
+      : createProxyAgent({ uri, requestTls: tls, ...limits })
   pools.set(key, pool)
   return pool
 }

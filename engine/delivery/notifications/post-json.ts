@@ -1,7 +1,8 @@
 // Sends a notification as one HTTP POST. Redirects are not followed, because the URL or the body
 // contains a secret.
 
-import { Client, ProxyAgent } from 'undici'
+import { Client } from 'undici'
+import { createProxyAgent } from '#engine/kernel/proxy-agent'
 import { version } from '#engine/kernel/version'
 import { describeConnectFailure } from '../failures.ts'
 import { resolveName, toSocketLookup } from '../names/resolver.ts'
@@ -40,7 +41,7 @@ export async function postJson(
   const { url, body, explain } = post
   const isProxied = typeof way === 'string'
   const http = isProxied
-    ? new ProxyAgent({ uri: way, proxyTunnel: true, proxyTls: proxySocket, allowH2: false })
+    ? createProxyAgent({ uri: way, proxyTls: proxySocket, allowH2: false })
     : new Client(url.origin, { connect: way.connect, allowH2: false })
   const place = isProxied ? `${url.host} through notifications.proxy` : url.host
   // Destroy the client on abort, because the request's own signal takes effect only once there is a
