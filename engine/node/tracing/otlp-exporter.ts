@@ -2,6 +2,9 @@
 // OpenTelemetry's two ready-made exporters. Those are not used because they report the spans that a
 // collector rejects only to a global logger.
 
+import { readFileSync } from 'node:fs'
+import { Agent } from 'node:http'
+import { Agent as SecureAgent } from 'node:https'
 import { OTLPExporterBase } from '@opentelemetry/otlp-exporter-base'
 import {
   convertLegacyHttpOptions,
@@ -23,8 +26,8 @@ const encodings = {
 const reasonCharsMax = 300
 
 /**
- * Creates the exporter. It reads the standard OTEL_* variables for headers, certificates,
- * compression and the timeout by itself.
+ * Creates the exporter. It reads the standard OTEL_* variables for headers, compression and the
+ * timeout by itself.
  */
 export function createOtlpExporter(
   { url, protocol }: Pick<TracingSettings, 'url' | 'protocol'>,
@@ -44,9 +47,29 @@ export function createOtlpExporter(
     },
   }
   const headers = { 'Content-Type': contentType }
-  const options = convertLegacyHttpOptions({ url }, 'TRACES', 'v1/traces', headers)
+  const given = { url, httpAgentOptions: createAgent }
+  const options = convertLegacyHttpOptions(given, 'TRACES', 'v1/traces', headers)
   const name = 'otlp_http_span_exporter'
   return new OTLPExporterBase(
     createOtlpHttpExportDelegate(options, listening, name, TraceExporterMetricsHelper, undefined),
   )
+}
+
+/** The library's own agent would send the spans and their credentials to `http_proxy`. */
+function createAgent(protocol: string): Agent {
+  if (protocol === 'http:') return new Agent({ keepAlive: true })
+  const [ca, cert, key] = ['CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'].map(readTlsFile)
+  return new SecureAgent({ keepAlive: true, ca, cert, key })
+}
+
+/** Reads the file that an OTEL_* variable names. As in the library, a missing one is left out. */
+function readTlsFile(name: string): Buffer | undefined {
+  const path = [`OTEL_EXPORTER_OTLP_TRACES_${name}`, `OTEL_EXPORTER_OTLP_${name}`]
+    .map((variable) => process.env[variable])
+    .find((value) => value?.trim())
+  try {
+    return path === undefined ? undefined : readFileSync(path)
+  } catch {
+    return undefined
+  }
 }
