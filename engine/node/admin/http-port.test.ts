@@ -92,6 +92,38 @@ test('a full port keeps a connection whose second request is unanswered (PORT-2)
   await port.close()
 })
 
+test('a full port keeps a connection whose next request has begun (PORT-2)', async (t) => {
+  const { dial } = await open(t, (_, response) => response.end('x'), { connectionsMax: 3 })
+  const reused = await dial('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
+  await once(reused, 'readable')
+  reused.write('GET / HTTP/1.1\r\n')
+  // The port has read those bytes by the time it answers a later connection.
+  const idle = await dial('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
+  await once(idle, 'data')
+  await Promise.all([once(idle, 'close'), dial('')])
+  reused.write('host: a\r\nconnection: close\r\n\r\n')
+  assert.equal((await text(reused)).match(/HTTP\/1\.1 200 /g)?.length, 2)
+})
+
+test('an unknown expectation does not keep its connection (PORT-2)', async (t) => {
+  const { dial } = await open(t, (_, response) => response.end('x'))
+  const socket = await dial('GET / HTTP/1.1\r\nhost: a\r\nexpect: more\r\n\r\n')
+  assert.match(await text(socket), /^HTTP\/1\.1 417 .*connection: close/is)
+})
+
+test('a client that has just connected is answered while the port closes (PORT-1)', async (t) => {
+  const { port, dial } = await open(t, (_, response) => response.end('x'))
+  const last = 'GET / HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n'
+  const silent = await dial('')
+  // The port has accepted that connection by the time it answers a later one.
+  await text(await dial(last))
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const closed = port.close()
+  silent.write(last)
+  assert.match(await text(silent), /^HTTP\/1\.1 200 /)
+  await closed
+})
+
 test('a client that sends too much gets its 413 after the last byte, and a closed connection', async (t) => {
   const gateway = new RestGateway({
     routes: new Routes(['TaskService']),

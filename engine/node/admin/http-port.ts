@@ -82,9 +82,11 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   return {
     close: () =>
       new Promise((resolve) => {
-        listener.close(() => resolve())
-        // Closes idle connections at once.
-        server.close()
+        listener.close(() => {
+          server.close()
+          resolve()
+        })
+        closeIdle()
         setTimeout(() => {
           for (const socket of sockets) socket.destroy()
         }, closeGraceMs).unref()
@@ -98,21 +100,31 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
  * full port would turn every new client away.
  */
 function trackIdleConnections(server: Server): () => void {
-  const idle = new Set<Socket>()
-  // A client may send its next request before it has the previous answer.
-  const unanswered = new WeakMap<Socket, number>()
+  /** How many bytes each connection had read when it became idle. */
+  const idle = new Map<Socket, number>()
+  // This counts requests and responses. A client may send a request before the previous one ends.
+  const unfinished = new WeakMap<Socket, number>()
   const count = (socket: Socket, change: number): void => {
-    const left = (unanswered.get(socket) ?? 0) + change
-    unanswered.set(socket, left)
-    if (left === 0 && !socket.destroyed) idle.add(socket)
+    const left = (unfinished.get(socket) ?? 0) + change
+    unfinished.set(socket, left)
+    if (left === 0 && !socket.destroyed) idle.set(socket, socket.bytesRead)
     else idle.delete(socket)
   }
   server.on('connection', (socket: Socket) => socket.once('close', () => idle.delete(socket)))
-  server.prependListener('request', ({ socket }, response) => {
-    count(socket, 1)
+  server.prependListener('request', (request, response) => {
+    const { socket } = request
+    count(socket, 2)
+    request.once('close', () => count(socket, -1))
     response.once('finish', () => count(socket, -1))
   })
+  // Node would give this answer without a `request` event, and keep the connection.
+  server.on('checkExpectation', (_, response) => {
+    response.writeHead(417, { connection: 'close' }).end()
+  })
   return () => {
-    for (const socket of idle) socket.destroy()
+    for (const [socket, bytesRead] of idle) {
+      // More bytes are the beginning of another request.
+      if (socket.bytesRead === bytesRead) socket.destroy()
+    }
   }
 }
