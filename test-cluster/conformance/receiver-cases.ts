@@ -48,7 +48,7 @@ async function deliver(url: string, { id, token, forged }: Attempt): Promise<Req
     'task-fencing-token': `${token}`,
     'task-awaited': 'failed=2, completed=48, cancelled=1, unfinished=3',
   }
-  const response = await fetch(url, { method: 'POST', headers, body: payload })
+  const response = await fetch(url, { method: 'POST', headers, body: payload, redirect: 'manual' })
   const text = await response.text()
   return { status: response.status, text, headers: Object.fromEntries(response.headers) }
 }

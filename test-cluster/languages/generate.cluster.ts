@@ -23,7 +23,8 @@ const page = fs.readFileSync(join(import.meta.dirname, '../../docs/reference/api
 const javaLibraries = ['grpc', 'protobuf', 'netty', 'guava', 'perfmark', 'google-common-protos']
 const packages = [
   ...['protobuf-compiler', 'libprotobuf-dev'],
-  ...['python3-grpcio', 'python3-protobuf', 'protobuf-compiler-grpc'],
+  // Debian's gRPC is compiled for Debian's own interpreter.
+  ...['python3', 'python3-grpcio', 'python3-protobuf', 'protobuf-compiler-grpc'],
   ...['protoc-gen-go', 'protoc-gen-go-grpc'],
   // Otherwise apt gives gRPC version 1.3, which cannot encode the messages of today's plugin.
   'golang-github-golang-protobuf-1-5-dev',
