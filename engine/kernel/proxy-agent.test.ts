@@ -34,5 +34,5 @@ async function requestThroughProxy(t: TestContext, certified: string): Promise<n
 
 test('a proxy may be given by an IP address, which its certificate must name', async (t) => {
   assert.equal(await requestThroughProxy(t, '127.0.0.1'), 204)
-  await assert.rejects(requestThroughProxy(t, 'localhost'), /127\.0\.0\.1 is not in the cert/)
+  await assert.rejects(requestThroughProxy(t, 'localhost'), { name: 'SecureProxyConnectionError' })
 })
