@@ -3,7 +3,6 @@
 
 import {
   Server,
-  ServerCredentials,
   type ServerUnaryCall,
   type ServiceDefinition,
   type UntypedServiceImplementation,
@@ -19,6 +18,7 @@ import {
   createPort,
   type PortSecurity,
 } from '#engine/cluster/tls/secure-port'
+import { createInjector } from '#engine/cluster/transport/grpc-injector'
 import { PeerIdentities } from '#engine/cluster/transport/peer-identities'
 import { shutDown } from '#engine/cluster/transport/shut-down'
 import { hostAndPort } from '#engine/kernel/addresses'
@@ -335,11 +335,11 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   server.addService(reflectionDefinition, versions as UntypedServiceImplementation)
   const health = new HealthImplementation({ '': 'NOT_SERVING', serving: 'NOT_SERVING' })
   health.addToServer(server)
-  const byGrpc = server.createConnectionInjector(ServerCredentials.createInsecure())
+  const giveToGrpc = createInjector(server)
   const port = createPort(security, (socket) => {
     const isTrusted =
       guard === undefined || certificates.register(socket, clientCertificateName(socket))
-    if (isTrusted) byGrpc.injectConnection(socket)
+    if (isTrusted) giveToGrpc(socket)
     else socket.destroy()
   })
   await new Promise<void>((resolve, reject) => {

@@ -7,7 +7,6 @@ import {
   type Metadata,
   type sendUnaryData,
   Server,
-  ServerCredentials,
   type ServerReadableStream,
   type ServerUnaryCall,
   type ServiceError,
@@ -20,6 +19,7 @@ import { commandLevel } from '../metadata/feature-levels.ts'
 import type { PeerSecurity } from '../tls/peer-security.ts'
 import { decodeFrame } from './frame-codec.ts'
 import { acceptByKind, readFrames, writePiece } from './frame-stream.ts'
+import { createInjector } from './grpc-injector.ts'
 import { PeerIdentities } from './peer-identities.ts'
 import { snapshotFromWire } from './raft-codec.ts'
 import { shutDown } from './shut-down.ts'
@@ -81,7 +81,7 @@ export class PeerServer {
       Call: grpcHandler((call: ServerUnaryCall<WireCall, unknown>) => this.#serveCall(call)),
       Ping: grpcHandler((call: ServerUnaryCall<WirePing, unknown>) => this.#servePing(call)),
     })
-    const byGrpc = this.#server.createConnectionInjector(ServerCredentials.createInsecure())
+    const giveToGrpc = createInjector(this.#server)
     this.#listener = owner.security.createPort((socket, named) => {
       if (!this.#names.register(socket, named)) {
         socket.destroy()
@@ -89,7 +89,7 @@ export class PeerServer {
       }
       acceptByKind(socket, {
         frames: () => this.#serveFrames(socket, named),
-        others: () => byGrpc.injectConnection(socket),
+        others: () => giveToGrpc(socket),
       })
     })
   }
