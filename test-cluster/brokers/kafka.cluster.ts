@@ -3,7 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { alterUserScramCredentialsV0, Connection, protocolErrors } from '@platformatic/kafka'
+import { Connection, protocolErrors } from '@platformatic/kafka'
+import { alterUserScramCredentialsV0 } from '@platformatic/kafka/apis'
 import type { MessageDestination } from '#engine/delivery/attempt'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
 import { freePorts } from '#engine/kernel/free-ports'

@@ -150,13 +150,16 @@ const kinds: Readonly<Record<string, Kind>> = {
 let kafka: Promise<Kafka> | undefined
 after(async () => (await kafka?.catch(() => undefined))?.stop())
 
-async function startSecureKafka(settings: ServerSettings): Promise<SecureBroker> {
+async function startSecureKafka(
+  settings: ServerSettings,
+  advertised: 'localhost' | '127.0.0.1' = 'localhost',
+): Promise<SecureBroker> {
   kafka ??= startKafka().then(async (started) => {
     await started.createTopic('orders')
     return started
   })
   const toPort = (await kafka).server.port
-  const answers = (bytes: Buffer): Buffer => replaceAdvertisedPort(bytes, toPort, port, 'localhost')
+  const answers = (bytes: Buffer): Buffer => replaceAdvertisedPort(bytes, toPort, port, advertised)
   const { port, close } = await startTlsGateway({ tls: nodeTls(settings), toPort, answers })
   return { port, stop: close }
 }
@@ -249,3 +252,10 @@ for (const [name, kind] of Object.entries(kinds)) {
     assert.match(unproved, /^FAILED_RETRYABLE (TLS|CONNECT) never sent: /)
   })
 }
+
+test('Kafka: an advertised broker is checked against its own name', withColdCache, async (t) => {
+  const settings = { certificate: 'issued', asksForCertificate: false } as const
+  const broker = await serverFor(t, () => startSecureKafka(settings, '127.0.0.1'))
+  if (broker === undefined) return
+  assert.match(await send(kinds['Kafka'] as Kind, broker.port, { ca: 'authority' }), /ALTNAME/)
+})

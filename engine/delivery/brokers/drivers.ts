@@ -31,7 +31,11 @@ const driverLoaders: Readonly<Record<BrokerKind, DriverLoader>> = {
   REDIS: { packages: ['ioredis'], load: async () => createRedisDriver(await import('ioredis')) },
   KAFKA: {
     packages: ['@platformatic/kafka'],
-    load: async () => createKafkaDriver(await import('@platformatic/kafka')),
+    load: async () =>
+      createKafkaDriver({
+        ...(await import('@platformatic/kafka')),
+        ...(await import('@platformatic/kafka/apis')),
+      }),
   },
   SQS: {
     packages: ['@aws-sdk/client-sqs'],

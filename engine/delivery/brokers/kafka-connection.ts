@@ -13,7 +13,8 @@ import { toOpenError } from './kafka-errors.ts'
 import { buildSaslOptions } from './kafka-login.ts'
 import { OpenError, type PublisherOptions } from './publisher.ts'
 
-export type KafkaLibrary = typeof import('@platformatic/kafka')
+export type KafkaLibrary = typeof import('@platformatic/kafka') &
+  typeof import('@platformatic/kafka/apis')
 
 /** The library gives all versions of a request the same arguments, and the fields that we read. */
 interface Requests {
@@ -44,6 +45,8 @@ export class KafkaConnection {
   constructor(library: KafkaLibrary, options: PublisherOptions, place: string) {
     const sasl = buildSaslOptions(options)
     const tlsServerName = isIP(options.endpoint.host) === 0
+    // Each broker is checked against its own name, which the library sets unless we give one.
+    const tls = { ...buildTlsOptions(options), servername: undefined }
     this.place = place
     this.#library = library
     this.#connection = new library.Connection('schedd', {
@@ -51,7 +54,7 @@ export class KafkaConnection {
       requestTimeout: silenceMsMax + libraryTimeoutMarginMs,
       // The library must not hold back a message that has been marked as sent (BROKER-10).
       maxInflights: Infinity,
-      ...(options.tls && { tls: buildTlsOptions(options), tlsServerName }),
+      ...(options.tls && { tls, tlsServerName }),
       ...(sasl && { sasl: { ...sasl, authBytesValidator: this.#checkLoginAnswer } }),
     })
     // Every error also fails a call. Without a listener, it would end the thread.
