@@ -3,6 +3,7 @@
 // is not used.
 
 import { existsSync } from 'node:fs'
+import { isIP } from 'node:net'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { unescape } from 'node:querystring'
@@ -81,7 +82,9 @@ export function planConnections(given: Parameters, env: Parameters): HostAttempt
     const host = addresses[at] || names[at] || 'localhost'
     const port = Number(ports[ports.length > 1 ? at : 0] || 5432)
     // The certificate is checked against the host's name, also if `hostaddr` says where to connect.
-    const named = addresses[at] && names[at] ? { servername: names[at] } : {}
+    // Node refuses an IP address as the server name, and checks `host` if it has none.
+    const name = addresses[at] && names[at]
+    const named = name ? { [isIP(name) === 0 ? 'servername' : 'host']: name } : {}
     if (host.startsWith('/')) return [{ ...common, host, port, ssl: false }]
     return modes.map((ssl) => ({ ...common, host, port, ssl: ssl && { ...ssl, ...named } }))
   })

@@ -125,6 +125,7 @@ test('`schedctl outbox relay` turns rows into tasks', async (t) => {
       ['sslmode=allow&uselibpqcompat=true', /with TLS;/],
       ['sslmode=no-verify', /with TLS;/],
       ['sslmode=disable', /cannot start.*no encryption.*sslmode/s],
+      ['sslmode=no-verify&host=127.0.0.1&hostaddr=127.0.0.1', /with TLS;/],
       ['sslmode=require', /cannot start.*self-signed.*sslrootcert.*no-verify/s],
       [`sslmode=verify-ca&uselibpqcompat=true&${authority}`, /with TLS\n/],
       [`sslmode=verify-full&${authority}`, /cannot start.*does not match/s],
