@@ -191,6 +191,7 @@ describe('what is refused, and how (CRON-1)', () => {
     ['H(5) * * * *', /has no range in "\(\)"/],
     ['H(5-70) * * * *', /70 is out of range/],
     ['H(9-5) * * * *', /runs backwards/],
+    ['0 0 * * H(0-7)/1', /names Sunday twice/],
     ['* * * * * * H', /"H" must be the only item in its field; write the year/],
     ['0 0 30 2 *', /day of month "30": never comes in these months/],
     ['0 0 31 4,6,9,11 *', /day of month "31": never comes/],

@@ -57,6 +57,7 @@ function parseUncached(text: string, seed: string): CronFields {
     throw new CronError('has "H", whose value comes from the schedule\'s id, but no id was given')
   }
   const parsed = parseFields(syntax, seed)
+  refuseDoubleSunday(syntax, seed)
   const days = syntax.hasPlainDays ? parsed.dayOfMonth.values : []
   const weekdays = parsed.dayOfWeek.values.map(String)
   const oneIsStar = syntax.dayOfMonthIsStar || syntax.dayOfWeekIsStar
@@ -78,9 +79,25 @@ function parseUncached(text: string, seed: string): CronFields {
   }
 }
 
+/**
+ * Earlier releases cannot read a hashed step that lands on both 0 and 7, so such a schedule would
+ * stop after a rollback. Whether `/7` does depends on the seed.
+ */
+function refuseDoubleSunday(syntax: CronSyntax, seed: string): void {
+  const item = syntax.fields
+    .at(-1)
+    ?.split(',')
+    .find((one) => /^H\(0+-0*7\)\/0*[17]$/.test(one))
+  if (item === undefined) return
+  const { dayOfWeek } = parseFields({ fields: syntax.fields.with(-1, item) }, seed)
+  if (dayOfWeek.values.includes(0)) {
+    throw new CronError(`names Sunday twice in "${item}", as 0 and as 7; write H(0-6) instead`)
+  }
+}
+
 type ParsedFields = ReturnType<typeof CronExpressionParser.parse>['fields']
 
-function parseFields(syntax: CronSyntax, seed: string): ParsedFields {
+function parseFields(syntax: Pick<CronSyntax, 'fields'>, seed: string): ParsedFields {
   // Pass a fixed current date, so that the library does not read the clock. Only the fields are
   // used.
   const options = { hashSeed: seed, tz: 'UTC', currentDate: new Date(0) }
