@@ -15,6 +15,6 @@ export function createProxyAgent(options: ProxyAgent.Options): ProxyAgent {
 function createProxyPool(origin: URL, options: object): Pool {
   const { connect } = options as { connect: buildConnector.connector }
   return new Pool(origin, {
-    connect: ({ servername: _, ...place }, callback) => connect(place, callback),
+    connect: (place, callback) => connect({ ...place, servername: '' }, callback),
   })
 }
