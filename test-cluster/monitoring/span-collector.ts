@@ -18,8 +18,9 @@ interface WireSpan {
   readonly traceState?: string
   readonly startTimeUnixNano: string
   readonly endTimeUnixNano: string
-  readonly status: { readonly code: number }
-  readonly links: readonly { readonly spanId: string }[]
+  readonly status: { readonly code?: number }
+  /** OTLP lets an exporter leave out an empty list. */
+  readonly links?: readonly { readonly spanId: string }[]
   readonly attributes: Pairs
 }
 
@@ -109,6 +110,6 @@ export function assertOneTree(spans: readonly CollectedSpan[]): void {
   }
   assert.equal(new Set(spans.map(({ spanId }) => spanId)).size, spans.length)
   for (const [at, { links }] of named(spans, 'attempt').entries()) {
-    assert.equal(links[0]?.spanId, named(spans, 'attempt')[at - 1]?.spanId)
+    assert.equal(links?.[0]?.spanId, named(spans, 'attempt')[at - 1]?.spanId)
   }
 }
