@@ -101,8 +101,15 @@ def describe(breakage: griffe.Breakage) -> str:
     return f"{breakage.obj.path}{suffix}: {breakage.kind.value}"
 
 
-# The value of an attribute is no part of its interface. The version, for one, always changes.
-ignored = griffe.BreakageKind.ATTRIBUTE_CHANGED_VALUE
+def is_harmless(breakage: griffe.Breakage) -> bool:
+    if breakage.kind is griffe.BreakageKind.CLASS_REMOVED_BASE:
+        # A TypedDict only copies the keys of its bases, and those are compared anyway.
+        family = [breakage.obj, *breakage.obj.mro()]
+        return any(str(base) == "TypedDict" for one in family for base in one.bases)
+    # The value of an attribute is no part of its interface. The version, for one, always changes.
+    return breakage.kind is griffe.BreakageKind.ATTRIBUTE_CHANGED_VALUE
+
+
 breaks = list_breaks(load(sys.argv[1]), load(sys.argv[2]))
-for line in sorted({describe(one) for one in breaks if one.kind is not ignored}):
+for line in sorted({describe(one) for one in breaks if not is_harmless(one)}):
     print(line)

@@ -49,3 +49,22 @@ test('a moved field is noticed, and so is a lost method of a class that is not e
     'schedd._own.Task.__init__(a): Positional parameter was moved',
   ])
 })
+
+test('a lost base counts for a TypedDict by its keys, and for other classes itself', async (t) => {
+  const writePackage = (keys: string, failure: string): string =>
+    writeSources(t, {
+      'schedd/__init__.py': [
+        'from typing import TypedDict',
+        'class _Base(TypedDict):\n  a: int',
+        `class Keys(${keys}):\n  b: int`,
+        `class Failure(${failure}): ...`,
+      ].join('\n'),
+    })
+  const old = writePackage('_Base', 'ValueError')
+  const breaks = await listBreaks(t, old, writePackage('TypedDict', 'Exception'))
+  if (breaks === undefined) return
+  assert.deepEqual(breaks, [
+    'schedd.Failure: Base class was removed',
+    'schedd.Keys.a: Public object was removed',
+  ])
+})
