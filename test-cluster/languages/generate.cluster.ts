@@ -14,7 +14,7 @@ import { shareCluster } from '../rig/reused-cluster.ts'
 import { condaPackages } from '../servers/conda-packages.ts'
 import { debianPackages } from '../servers/debian-packages.ts'
 import { goFor } from '../servers/go.ts'
-import { installed } from '../servers/installed.ts'
+import { findJava } from '../servers/maven-artifacts.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { withColdCache } from '../servers/tool-cache.ts'
 
@@ -125,16 +125,18 @@ test('Python: code from the last release calls a node', async (t) => {
 test('Java: the generated task service compiles and calls a node', async (t) => {
   const project = await projectFor(t)
   if (project === undefined) return
-  if ((await orSkip(t, installed('javac', { versionMin: '25.0' }))) === undefined) return
+  const javac = await orSkip(t, findJava('javac'))
+  if (javac === undefined) return
   await project.run(commandsFor('Java'))
   // By default javac compiles the task service and what it needs. The rest takes another minute.
   const others = process.env['JAVA_ALL'] === '1' ? "$(find generated -name '*.java')" : ''
   const classPath = '-cp "classes:$ROOT/usr/share/java/*"'
   await project.run(`
-    javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xmn512m -proc:none -g:none \\
+    '${javac}' -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xmn512m -proc:none -g:none \\
       -d classes ${classPath} -sourcepath generated ${others} "$HERE/call-task.java"`)
   // Netty loads a native library and uses sun.misc.Unsafe, and Java warns of both unless allowed.
-  const java = 'java --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
+  const allowed = '--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
+  const java = `'${await findJava()}' ${allowed}`
   assert.equal(await project.run(`${java} ${classPath} CallTask ${await endpointFor(t)}`), pending)
 })
 
