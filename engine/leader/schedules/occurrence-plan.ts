@@ -11,7 +11,7 @@
 //   SCHEDULE-11. A calendar change affects only future times. Past times were decided under the old
 //       calendar and do not run because of the change.
 
-import type { Evaluator } from '#engine/schedule/index'
+import { dropsPlannedTime, type Evaluator } from '#engine/schedule/index'
 import {
   type Backlog,
   computeMoveDaysMax,
@@ -116,7 +116,7 @@ class StepPlanner {
   private series: SkipSeries | undefined
   private evaluator: Evaluator
   private pinnedDays: PinnedDays | undefined
-  /** A due time that stays moved although the evaluator no longer lists it (SCHEDULE-11). */
+  /** A due time that stays although the evaluator no longer lists it (SCHEDULE-11, SCHEDULE-26). */
   private keptMs: number | undefined
   private runs = 0
   private looks = 0
@@ -162,6 +162,7 @@ class StepPlanner {
     this.keepStrandedRun(plannedMs)
     const timeMs = this.findNextTime(Math.max(this.settledMs, nowMs))
     if ((timeMs === plannedMs && !this.pinnedDays) || this.mayHaveRun(timeMs)) return undefined
+    if (this.wouldDropPlannedTime(timeMs || undefined)) return undefined
     // An older version stored no settled time for a schedule that has never run.
     if (this.settledMs === 0) this.settledMs = this.schedule.createdAtMs
     if (!this.skipExcluded(nowMs + 1)) {
@@ -203,6 +204,11 @@ class StepPlanner {
     return !evaluator.isListed(lastNominalMs)
   }
 
+  private wouldDropPlannedTime(foundMs: number | undefined): boolean {
+    const { lastNominalMs: lastMs, nextNominalMs: plannedMs } = this.schedule
+    return dropsPlannedTime(this.evaluator, { lastMs, plannedMs, foundMs })
+  }
+
   /** Keeps a run on a newly closed day, if the working day before it has passed (CALENDAR-2). */
   private keepStrandedRun(plannedMs: number): void {
     this.pinnedDays = this.evaluator.pinStrandedRun(plannedMs, this.settledMs, this.bounds.nowMs)
@@ -231,7 +237,8 @@ class StepPlanner {
   /**
    * Re-evaluates a due time, since time zone rules or calendars may have changed after it was
    * stored. The search starts halfway between the previous occurrence and this one. Otherwise the
-   * previous occurrence, which ran under the old rules, could run again at its new time.
+   * previous occurrence, which ran under the old rules, could run again at its new time. If this
+   * occurrence has moved to a time before that search, it keeps its stored time (SCHEDULE-26).
    */
   private reevaluateDueTime(timeMs: number): number {
     this.keepStrandedRun(timeMs)
@@ -245,6 +252,10 @@ class StepPlanner {
     const afterMs = dayBeforeMs > beforeMs ? dayBeforeMs : Math.min(middleMs, timeMs - 1)
     const { timeMs: currentMs, isComplete } = evaluator.search(afterMs)
     if (!isComplete || currentMs === timeMs) return timeMs
+    if (this.wouldDropPlannedTime(currentMs)) {
+      this.keptMs = timeMs
+      return timeMs
+    }
     return (evaluator.movesLater ? this.keepMovedRun(timeMs, currentMs, beforeMs) : currentMs) ?? 0
   }
 
