@@ -92,18 +92,21 @@ test('a full port keeps a connection whose second request is unanswered (PORT-2)
   await port.close()
 })
 
-test('a full port keeps a connection whose next request has begun (PORT-2)', async (t) => {
-  const { dial } = await open(t, (_, response) => response.end('x'), { connectionsMax: 3 })
-  const reused = await dial('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
-  await once(reused, 'readable')
-  reused.write('GET / HTTP/1.1\r\n')
-  // The port has read those bytes by the time it answers a later connection.
-  const idle = await dial('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
-  await once(idle, 'data')
-  await Promise.all([once(idle, 'close'), dial('')])
-  reused.write('host: a\r\nconnection: close\r\n\r\n')
-  assert.equal((await text(reused)).match(/HTTP\/1\.1 200 /g)?.length, 2)
-})
+for (const moment of ['before', 'after']) {
+  test(`a full port keeps a request that began ${moment} the previous answer (PORT-2)`, async (t) => {
+    const { dial } = await open(t, (_, response) => response.end('x'), { connectionsMax: 3 })
+    const [get, beginning] = ['GET / HTTP/1.1\r\nhost: a\r\n\r\n', 'GET / HTTP/1.1\r\n']
+    const reused = await dial(moment === 'before' ? get + beginning : get)
+    await once(reused, 'readable')
+    if (moment === 'after') reused.write(beginning)
+    // The port has read those bytes by the time it answers a later connection.
+    const idle = await dial(get)
+    await once(idle, 'data')
+    await Promise.all([once(idle, 'close'), dial('')])
+    reused.write('host: a\r\nconnection: close\r\n\r\n')
+    assert.equal((await text(reused)).match(/HTTP\/1\.1 200 /g)?.length, 2)
+  })
+}
 
 test('an unknown expectation does not keep its connection (PORT-2)', async (t) => {
   const { dial } = await open(t, (_, response) => response.end('x'))

@@ -95,22 +95,23 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
 }
 
 /**
- * Returns a function that closes the connections whose requests have all been answered. Node's own
- * `closeIdleConnections` also closes those whose first request has not been read yet, so a nearly
- * full port would turn every new client away.
+ * Returns a function that closes the connections whose requests have all been answered, unless
+ * another request has begun. Only Node's parser knows the latter, and the only way to ask it is
+ * `closeIdleConnections`. But that also closes connections whose first request has not been read
+ * yet, so a nearly full port would turn every new client away. Those sockets therefore ignore it.
  */
 function trackIdleConnections(server: Server): () => void {
-  /** How many bytes each connection had read when it became idle. */
-  const idle = new Map<Socket, number>()
   // This counts requests and responses. A client may send a request before the previous one ends.
   const unfinished = new WeakMap<Socket, number>()
   const count = (socket: Socket, change: number): void => {
-    const left = (unfinished.get(socket) ?? 0) + change
-    unfinished.set(socket, left)
-    if (left === 0 && !socket.destroyed) idle.set(socket, socket.bytesRead)
-    else idle.delete(socket)
+    unfinished.set(socket, (unfinished.get(socket) ?? 0) + change)
   }
-  server.on('connection', (socket: Socket) => socket.once('close', () => idle.delete(socket)))
+  let isClosingIdle = false
+  server.on('connection', (socket: Socket) => {
+    const destroy = socket.destroy.bind(socket)
+    socket.destroy = (...args) =>
+      isClosingIdle && unfinished.get(socket) !== 0 ? socket : destroy(...args)
+  })
   server.prependListener('request', (request, response) => {
     const { socket } = request
     count(socket, 2)
@@ -122,9 +123,8 @@ function trackIdleConnections(server: Server): () => void {
     response.writeHead(417, { connection: 'close' }).end()
   })
   return () => {
-    for (const [socket, bytesRead] of idle) {
-      // More bytes are the beginning of another request.
-      if (socket.bytesRead === bytesRead) socket.destroy()
-    }
+    isClosingIdle = true
+    server.closeIdleConnections()
+    isClosingIdle = false
   }
 }
