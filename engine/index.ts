@@ -15,6 +15,7 @@ import { version } from '#engine/kernel/version'
 import { AdminPort } from '#engine/node/admin/admin-port'
 import { createAdminRoutes } from '#engine/node/admin/admin-server'
 import { realEnvironment } from '#engine/node/process/environment'
+import { useEnvironmentProxy } from '#engine/node/process/environment-proxy'
 import { HealthMonitor } from '#engine/node/monitoring/health-monitor'
 import { tuneHeap } from '#engine/node/process/heap'
 import { createNodeLog, logEvent, type NodeLog } from '#engine/node/process/log'
@@ -160,6 +161,7 @@ export async function startNode(
   const { promise: ended, resolve: finish } = Promise.withResolvers<number>()
   // The first stop request sets the exit code. It may come while the ports are still being opened.
   const { promise: stopRequested, resolve: end } = Promise.withResolvers<number>()
+  await useEnvironmentProxy()
   const tracer = await openTracer(config, log)
   const security = await openLoggedSecurity(config, log)
   const adminPort = new AdminPort(config, security.admin)

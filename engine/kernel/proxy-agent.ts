@@ -1,10 +1,15 @@
 // Creates the HTTP client for requests that go through an operator's proxy.
 
-import { type buildConnector, Pool, ProxyAgent } from 'undici'
+import { type buildConnector, EnvHttpProxyAgent, Pool, ProxyAgent } from 'undici'
 
 /** Returns a client that sends every request through a tunnel of the proxy. */
 export function createProxyAgent(options: ProxyAgent.Options): ProxyAgent {
   return new ProxyAgent({ ...options, proxyTunnel: true, clientFactory: createProxyPool })
+}
+
+/** Returns such a client for the proxies that `https_proxy`, `http_proxy` and `no_proxy` select. */
+export function createEnvironmentProxyAgent(): EnvHttpProxyAgent {
+  return new EnvHttpProxyAgent({ proxyTunnel: true, clientFactory: createProxyPool })
 }
 
 /**
