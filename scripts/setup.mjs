@@ -6,6 +6,10 @@
 // This file is plain JavaScript without dependencies, because it must run on Node 18 before
 // anything is installed. The npm scripts call it directly. A `pre` script would not run, because
 // .npmrc sets ignore-scripts to block the install scripts of packages.
+//
+// In an npm script, `node` is node_modules/.bin/node, which `npm ci` may have left unable to run. So
+// `start`, `test` and `prepare` reach this file through npm's own Node. `prepare` does that only
+// after `node` has failed, because it must also work in Windows' shell.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'

@@ -290,6 +290,25 @@ describe('setup', () => {
     assert.match(result.said, /apt install libatomic1.*using Node .*on the pinned Node.*42/s)
   })
 
+  for (const name of ['start', 'test', 'prepare']) {
+    test(`the script "${name}" replaces a Node that npm has installed but that does not run`, () => {
+      const { root } = createProject('')
+      spawnSync('sh', ['-c', installNode('exit 127')], { cwd: root })
+      writeFileSync(join(root, 'node_modules/.package-lock.json'), lockText('1'))
+      mkdirSync(join(root, 'node_modules/a'))
+      const { scripts } = JSON.parse(
+        readFileSync(new URL('../package.json', import.meta.url), 'utf8'),
+      )
+      const program = join(root, /\S+\.ts/.exec(scripts[name])?.[0] ?? '')
+      mkdirSync(dirname(program), { recursive: true })
+      writeFileSync(program, 'console.log(6 * 7)')
+      const PATH = `${root}/node_modules/.bin:/usr/bin:/bin`
+      const env = { PATH, npm_node_execpath: process.execPath, ...pretend({}) }
+      const ran = spawnSync('sh', ['-c', scripts[name]], { cwd: root, env, encoding: 'utf8' })
+      assert.equal(ran.stdout, '42\n', ran.stderr)
+    })
+  }
+
   test("does not take the previous pinned Node, which npm has replaced, for the user's", () => {
     const project = createProject(installNode('exit 127'))
     const own = join(project.root, 'path/node')
