@@ -6,12 +6,7 @@
 //   SCHEDULE-18. If any other update gives a period (such as a day) a second run or no run, the
 //       response has a warning that names the run.
 
-import {
-  comparePeriods,
-  dropsPlannedTime,
-  type Evaluator,
-  repeatsLastTime,
-} from '#engine/schedule/index'
+import { comparePeriods, type Evaluator, mustKeepPlannedTime } from '#engine/schedule/index'
 import { planStep } from '#engine/leader/schedules/occurrence-plan'
 import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import {
@@ -70,11 +65,9 @@ export function planContinuation(change: TimeChange): Continuation {
     return { ...plain, keptNextMs: plannedMs }
   }
   // An upgrade may have changed the zone's rules since these times were stored (SCHEDULE-26).
-  if (hasSameTimes && plannedMs > change.nowMs) {
-    const replanning = { lastMs: last.nominalMs, plannedMs, foundMs: nextMs }
-    if (dropsPlannedTime(after, replanning) || repeatsLastTime(after, replanning)) {
-      return { ...plain, keptNextMs: plannedMs }
-    }
+  const replanning = { lastMs: last.nominalMs, plannedMs, foundMs: nextMs }
+  if (hasSameTimes && plannedMs > change.nowMs && mustKeepPlannedTime(after, replanning)) {
+    return { ...plain, keptNextMs: plannedMs }
   }
   if (before === undefined || nextMs === undefined) return plain
   if (nextMs <= change.nowMs) return { ...plain, warnings: checkCatchUp(change, before, settledMs) }

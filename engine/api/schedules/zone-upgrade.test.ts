@@ -8,22 +8,28 @@ import { lifeOf, type ScheduleRecord } from '#machine'
 import { startAtLevel } from '../testing/run-actions.ts'
 import { createTestSchedule } from '../testing/schedule-requests.ts'
 
-/** Times are in UTC and in January 2027, as `15T09:00`. */
-const parse = (time: string): number => Date.parse(`2027-01-${time}Z`)
+/** Times are in UTC and in March 2027, as `15T09:00`. */
+const parse = (time: string): number => Date.parse(`2027-03-${time}Z`)
 const format = (timeMs: number): string => new Date(timeMs).toISOString().slice(8, 16)
 const calendarId = 'free'
 const calendarModes = ['EXCLUDE', 'NEXT_DAY', 'PREVIOUS_DAY']
 
-async function setUp(t: TestContext, cron: string[], createdAt: string, mode = 'EXCLUDE') {
+async function setUp(
+  t: TestContext,
+  cron: string[],
+  createdAt: string,
+  mode = 'EXCLUDE',
+  timeZone = 'UTC',
+) {
   const { fixture } = await startAtLevel(t)
   const calendar = (days: string[]): object => ({
     calendarId,
-    days: [...days.map((day) => ({ date: `2027-01-${day}` })), { date: '2027-12-25' }],
+    days: [...days.map((day) => ({ date: `2027-03-${day}` })), { date: '2027-12-25' }],
   })
   await fixture.pass(parse(createdAt) - fixture.nowMs)
   await fixture.ask('CalendarService/CreateCalendar', { calendar: calendar(['20']) })
   await createTestSchedule(fixture, {
-    spec: { cron, calendars: [{ calendarId, mode: `CALENDAR_MODE_${mode}` }] },
+    spec: { cron, timeZone, calendars: [{ calendarId, mode: `CALENDAR_MODE_${mode}` }] },
     overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
   })
   const read = (): ScheduleRecord =>
@@ -76,25 +82,19 @@ const events: Record<string, (scene: Scene) => Promise<void>> = {
   nothing: () => Promise.resolve(),
   'an update': (scene) => scene.update(),
   'a change of its calendar': (scene) => scene.close('21'),
+  'both in turn': (scene) => scene.update().then(() => scene.close('21')),
 }
 
 for (const [name, happen] of Object.entries(events)) {
   test(`a run that new rules move into the past still happens, after ${name} (SCHEDULE-26)`, async (t) => {
     for (const mode of calendarModes) {
-      for (const [createdAt, plannedAt] of [
-        ['15T08:20', '15T10:00'],
-        ['15T09:10', '15T09:30'],
-        ['15T09:10', '15T10:00'],
-        ['15T09:10', '15T11:00'],
-      ] as const) {
+      for (const createdAt of ['15T08:20', '15T09:10']) {
         const scene = await setUp(t, ['0 9 * * *'], createdAt, mode)
-        await scene.planByOldRules(plannedAt)
+        await scene.planByOldRules('15T10:00')
         await scene.passTo('15T09:20')
         await happen(scene)
-        const [first, ...others] = await scene.passTo('16T12:00')
-        const details = `${mode}, created at ${createdAt} for ${plannedAt}: ${first}`
-        assert.ok(first === plannedAt || first === '15T09:00', details)
-        assert.deepEqual(others, ['16T09:00'], details)
+        const runs = await scene.passTo('16T12:00')
+        assert.deepEqual(runs, ['15T10:00', '16T09:00'], `${mode}, created at ${createdAt}`)
       }
     }
   })
@@ -110,8 +110,9 @@ for (const [name, happen] of Object.entries(events)) {
   })
 
   test(`a first run that new rules move later happens once, after ${name}`, async (t) => {
-    const scene = await setUp(t, ['0 6,9 * * *'], '15T07:10')
+    const scene = await setUp(t, ['30 7 * * *', '0 9 * * *'], '15T07:20')
     await scene.planByOldRules('15T08:00')
+    await scene.passTo('15T07:45')
     await happen(scene)
     assert.deepEqual(await scene.passTo('15T23:00'), ['15T09:00'])
   })
@@ -135,4 +136,13 @@ test('a run that new rules have moved does not happen on a day that was closed s
   await scene.planByOldRules('15T10:00')
   await scene.close('15')
   assert.deepEqual(await scene.passTo('16T12:00'), ['16T09:00'])
+})
+
+test('a run that a calendar has moved into a daylight saving gap is not kept there', async (t) => {
+  // New York skips from 02:00 to 03:00 on the 14th, so the run of the 15th moves to 03:30.
+  const cron = ['30 1 14 * *', '30 2 15 * *']
+  const scene = await setUp(t, cron, '14T06:40', 'PREVIOUS_DAY', 'America/New_York')
+  await scene.close('15')
+  await scene.close()
+  assert.deepEqual(await scene.passTo('16T00:00'), ['15T06:30'])
 })

@@ -11,7 +11,7 @@
 //   SCHEDULE-11. A calendar change affects only future times. Past times were decided under the old
 //       calendar and do not run because of the change.
 
-import { dropsPlannedTime, type Evaluator } from '#engine/schedule/index'
+import { type Evaluator, mustKeepPlannedTime } from '#engine/schedule/index'
 import {
   type Backlog,
   computeMoveDaysMax,
@@ -162,7 +162,7 @@ class StepPlanner {
     this.keepStrandedRun(plannedMs)
     const timeMs = this.findNextTime(Math.max(this.settledMs, nowMs))
     if ((timeMs === plannedMs && !this.pinnedDays) || this.mayHaveRun(timeMs)) return undefined
-    if (this.wouldDropPlannedTime(timeMs || undefined)) return undefined
+    if (this.isMisledByNewRules(timeMs || undefined)) return undefined
     // An older version stored no settled time for a schedule that has never run.
     if (this.settledMs === 0) this.settledMs = this.schedule.createdAtMs
     if (!this.skipExcluded(nowMs + 1)) {
@@ -204,9 +204,10 @@ class StepPlanner {
     return !evaluator.isListed(lastNominalMs)
   }
 
-  private wouldDropPlannedTime(foundMs: number | undefined): boolean {
+  /** Returns whether going on at `foundMs` would drop or repeat a run (SCHEDULE-26). */
+  private isMisledByNewRules(foundMs: number | undefined): boolean {
     const { lastNominalMs: lastMs, nextNominalMs: plannedMs } = this.schedule
-    return dropsPlannedTime(this.evaluator, { lastMs, plannedMs, foundMs })
+    return mustKeepPlannedTime(this.evaluator, { lastMs, plannedMs, foundMs })
   }
 
   /** Keeps a run on a newly closed day, if the working day before it has passed (CALENDAR-2). */
@@ -252,7 +253,7 @@ class StepPlanner {
     const afterMs = dayBeforeMs > beforeMs ? dayBeforeMs : Math.min(middleMs, timeMs - 1)
     const { timeMs: currentMs, isComplete } = evaluator.search(afterMs)
     if (!isComplete || currentMs === timeMs) return timeMs
-    if (this.wouldDropPlannedTime(currentMs)) {
+    if ((currentMs ?? Infinity) > timeMs && this.isMisledByNewRules(currentMs)) {
       this.keptMs = timeMs
       return timeMs
     }
