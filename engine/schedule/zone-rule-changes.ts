@@ -48,6 +48,8 @@ function dropsPlannedTime(evaluator: Evaluator, replanning: Replanning): boolean
 function repeatsLastTime(evaluator: Evaluator, replanning: Replanning): boolean {
   const { lastMs, plannedMs, foundMs } = replanning
   if (foundMs !== lastMs + hourMs || foundMs >= plannedMs || evaluator.followsRuns) return false
+  // If the times also fit an hour earlier, the one that was found may be the planned one.
+  if (evaluator.occursAt(lastMs - hourMs) && evaluator.occursAt(plannedMs - hourMs)) return false
   // The last occurrence may stem from an older definition, so the planned one must have moved too.
   return (
     evaluator.occursAt(plannedMs + hourMs) &&
@@ -69,7 +71,15 @@ function fitsCurrentRules(evaluator: Evaluator, timeMs: number): boolean {
   if (followsGap) return true
   const stepMs = evaluator.movesEarlier ? dayMs : -dayMs
   for (let days = 1; days <= closedDaysMax; days += 1) {
-    if (evaluator.isListed(evaluator.fromLocal(localMs + days * stepMs))) return true
+    const instants = findInstants(evaluator, localMs + days * stepMs)
+    if (instants.some((instantMs) => evaluator.isListed(instantMs))) return true
   }
   return false
+}
+
+/** Returns the instants of a local time. There are two if the clocks go back over it. */
+function findInstants(evaluator: Evaluator, localMs: number): number[] {
+  const firstMs = evaluator.fromLocal(localMs)
+  const setBackMs = localMs + 2 * hourMs - evaluator.toLocal(firstMs + 2 * hourMs)
+  return setBackMs > 0 ? [firstMs, firstMs + setBackMs] : [firstMs]
 }

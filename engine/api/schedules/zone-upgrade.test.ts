@@ -18,8 +18,7 @@ async function setUp(
   t: TestContext,
   cron: string[],
   createdAt: string,
-  mode = 'EXCLUDE',
-  timeZone = 'UTC',
+  { mode = 'EXCLUDE', timeZone = 'UTC' } = {},
 ) {
   const { fixture } = await startAtLevel(t)
   const calendar = (days: string[]): object => ({
@@ -89,7 +88,7 @@ for (const [name, happen] of Object.entries(events)) {
   test(`a run that new rules move into the past still happens, after ${name} (SCHEDULE-26)`, async (t) => {
     for (const mode of calendarModes) {
       for (const createdAt of ['15T08:20', '15T09:10']) {
-        const scene = await setUp(t, ['0 9 * * *'], createdAt, mode)
+        const scene = await setUp(t, ['0 9 * * *'], createdAt, { mode })
         await scene.planByOldRules('15T10:00')
         await scene.passTo('15T09:20')
         await happen(scene)
@@ -101,7 +100,7 @@ for (const [name, happen] of Object.entries(events)) {
 
   test(`a run that new rules move into the future is not repeated, after ${name} (SCHEDULE-26)`, async (t) => {
     for (const mode of calendarModes) {
-      const scene = await setUp(t, ['0 9 * * *'], '15T08:00', mode)
+      const scene = await setUp(t, ['0 9 * * *'], '15T08:00', { mode })
       await scene.planByOldRules('16T08:00', { runsNow: true })
       await scene.passTo('15T08:20')
       await happen(scene)
@@ -126,7 +125,7 @@ test('a run that closely follows the last one survives rules that move both earl
 
 test('a run that a calendar has moved is not taken for one of other rules', async (t) => {
   // The run of the closed 20th has moved to 10:00 on the 19th, an hour after that day's own time.
-  const scene = await setUp(t, ['0 9 19 * *', '0 10 20 * *'], '19T09:10', 'PREVIOUS_DAY')
+  const scene = await setUp(t, ['0 9 19 * *', '0 10 20 * *'], '19T09:10', { mode: 'PREVIOUS_DAY' })
   await scene.close()
   assert.deepEqual(await scene.passTo('21T00:00'), ['20T10:00'])
 })
@@ -141,8 +140,24 @@ test('a run that new rules have moved does not happen on a day that was closed s
 test('a run that a calendar has moved into a daylight saving gap is not kept there', async (t) => {
   // New York skips from 02:00 to 03:00 on the 14th, so the run of the 15th moves to 03:30.
   const cron = ['30 1 14 * *', '30 2 15 * *']
-  const scene = await setUp(t, cron, '14T06:40', 'PREVIOUS_DAY', 'America/New_York')
+  const scene = await setUp(t, cron, '14T06:40', {
+    mode: 'PREVIOUS_DAY',
+    timeZone: 'America/New_York',
+  })
   await scene.close('15')
   await scene.close()
   assert.deepEqual(await scene.passTo('16T00:00'), ['15T06:30'])
+})
+
+test('a midnight run that new rules move later is not repeated', async (t) => {
+  const scene = await setUp(t, ['0 0 * * *'], '14T23:00', { mode: 'PREVIOUS_DAY' })
+  await scene.planByOldRules('15T23:00', { runsNow: true })
+  assert.deepEqual(await scene.passTo('16T12:00'), ['14T23:00', '16T00:00'])
+})
+
+test('an update goes on with the next time if the shift could have either direction', async (t) => {
+  const scene = await setUp(t, ['0 1-23/2 * * *'], '15T10:00')
+  await scene.planByOldRules('15T12:00', { runsNow: true })
+  await scene.update()
+  assert.deepEqual(await scene.passTo('15T14:00'), ['15T10:00', '15T11:00', '15T13:00'])
 })

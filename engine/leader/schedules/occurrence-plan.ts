@@ -253,7 +253,9 @@ class StepPlanner {
     const afterMs = dayBeforeMs > beforeMs ? dayBeforeMs : Math.min(middleMs, timeMs - 1)
     const { timeMs: currentMs, isComplete } = evaluator.search(afterMs)
     if (!isComplete || currentMs === timeMs) return timeMs
-    if ((currentMs ?? Infinity) > timeMs && this.isMisledByNewRules(currentMs)) {
+    if (this.isMisledByNewRules(currentMs)) {
+      // An earlier time is the last occurrence again.
+      if (currentMs !== undefined && currentMs < timeMs) return evaluator.next(currentMs) ?? 0
       this.keptMs = timeMs
       return timeMs
     }
