@@ -65,7 +65,8 @@ async function projectFor(t: TestContext): Promise<Project | undefined> {
     HERE: import.meta.dirname,
   }
   const run = async (script: string): Promise<string> => {
-    const args = ['-e', '-o', 'pipefail', '-c', script]
+    // Bash takes a socket on its stdin for a remote login, and ~/.bashrc may select another Python.
+    const args = ['--norc', '-e', '-o', 'pipefail', '-c', script]
     const { stdout, stderr } = await promisify(execFile)('bash', args, { cwd: folder, env })
     assert.equal(stderr, '')
     return stdout
