@@ -77,7 +77,7 @@ function fitsCurrentRules(evaluator: Evaluator, timeMs: number): boolean {
   return false
 }
 
-/** Returns the instants of a local time. There are two if the clocks go back over it. */
+/** Returns the first instant of a local time, and a possible second if the clocks soon go back. */
 function findInstants(evaluator: Evaluator, localMs: number): number[] {
   const firstMs = evaluator.fromLocal(localMs)
   const setBackMs = localMs + 2 * hourMs - evaluator.toLocal(firstMs + 2 * hourMs)
