@@ -58,6 +58,13 @@ test("a provider's keys come through an https:// proxy that is given by its IP a
   assert.match(await callWithToken(t, { NODE_USE_ENV_PROXY: '1' }), /nobody/)
 })
 
+test("Node's flag asks for the proxy just as the variable does", async (t) => {
+  assert.match(await callWithToken(t, { NODE_OPTIONS: '--use-env-proxy' }), /nobody/)
+})
+
 test("the environment's proxy is not used unless the operator asks for it", async (t) => {
-  assert.match(await callWithToken(t, {}), /signing keys cannot be fetched/)
+  const overruled = { NODE_USE_ENV_PROXY: '1', NODE_OPTIONS: '--no-use-env-proxy' }
+  for (const env of [{}, overruled]) {
+    assert.match(await callWithToken(t, env), /signing keys cannot be fetched/)
+  }
 })
