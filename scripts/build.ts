@@ -176,11 +176,14 @@ function readJson(path: string): unknown {
   return JSON.parse(readFileSync(join(root, path), 'utf8'))
 }
 
-if (import.meta.main) {
+/** Runs the steps, and returns the exit code. */
+export async function build(steps: readonly Step[]): Promise<number> {
   const startedAt = performance.now()
-  const passed = await runSteps(buildSteps())
+  const passed = await runSteps(steps)
   console.log(
     `\n${passed ? 'built dist/' : 'FAILED'} after ${formatSeconds(performance.now() - startedAt)}`,
   )
-  process.exitCode = passed ? 0 : 1
+  return passed ? 0 : 1
 }
+
+if (import.meta.main) process.exitCode = await build(buildSteps())

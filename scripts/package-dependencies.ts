@@ -115,14 +115,23 @@ function isLoaded(name: string, file: string, architecture: Architecture): boole
  */
 async function findOrFetchPackage(path: string, locked: Locked, target: Target): Promise<string> {
   if (existsSync(join(root, path))) return join(root, path)
-  const folder = mkdtempSync(join(target.scratch, 'npm-'))
-  const release = `${parsePackageName(path)}@${locked.version}`
+  return await fetchPackage({ ...locked, name: parsePackageName(path) }, target.scratch)
+}
+
+export interface PinnedPackage extends Pick<Locked, 'version' | 'integrity'> {
+  readonly name: string
+}
+
+/** Downloads a package, checks its hash, and returns the folder in which it is unpacked. */
+export async function fetchPackage(pinned: PinnedPackage, scratch: string): Promise<string> {
+  const folder = mkdtempSync(join(scratch, 'npm-'))
+  const release = `${pinned.name}@${pinned.version}`
   await runTool('npm', ['pack', release, '--prefer-offline', '--pack-destination', folder])
   const archive = join(folder, readdirSync(folder)[0] ?? '')
   const integrity = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`
-  if (integrity !== locked.integrity) {
+  if (integrity !== pinned.integrity) {
     throw new PackageFailure(
-      `${release} has the hash ${integrity}, not the pinned ${locked.integrity}: ` +
+      `${release} has the hash ${integrity}, not the pinned ${pinned.integrity}: ` +
         'unless you changed its version, do not trust the registry that sent it',
     )
   }

@@ -19,8 +19,9 @@ import type { FetchedNode } from './package-node.ts'
 import { manifestLinks, readPublicReadme } from './public-url.ts'
 import { root } from './steps.ts'
 
-/** The folders in dist/ that are not part of the server. */
+/** The folders in dist/ that the server's packages leave out. They get a `node` of their own. */
 export const packageFolders: readonly string[] = [
+  'node',
   'packages',
   'site',
   ...libraries.map((l) => l.folder),
