@@ -1,5 +1,6 @@
 // Tests schedules whose stored times come from other time zone rules, as after an upgrade. A
-// failure means that such an upgrade loses a run, or repeats one.
+// failure means that such an upgrade loses a run, or repeats one. The known faults at the end are
+// the limits in docs/reference/schedule-rules.md. If one of them is gone, correct that page.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -64,6 +65,12 @@ async function setUp(
       await fixture.schedules('UpdateSchedule', {
         schedule: { scheduleId: 's', description: 'changed' },
         updateMask: { paths: ['description'] },
+      })
+    },
+    async replaceCron(cron: string[]): Promise<void> {
+      await fixture.schedules('UpdateSchedule', {
+        schedule: { scheduleId: 's', spec: { cron, timeZone } },
+        updateMask: { paths: ['spec'] },
       })
     },
     async close(...days: string[]): Promise<void> {
@@ -160,4 +167,36 @@ test('an update goes on with the next time if the shift could have either direct
   await scene.planByOldRules('15T12:00', { runsNow: true })
   await scene.update()
   assert.deepEqual(await scene.passTo('15T14:00'), ['15T10:00', '15T11:00', '15T13:00'])
+})
+
+test('known fault: new zone rules can add a run if the times are an hour apart', async (t) => {
+  // By the old rules, the day's two runs were at 08:00 and 09:00.
+  const scene = await setUp(t, ['0 9,10 * * *'], '15T08:00')
+  await scene.planByOldRules('15T09:00', { runsNow: true })
+  assert.deepEqual(await scene.passTo('15T23:00'), ['15T08:00', '15T09:00', '15T10:00'])
+})
+
+test('known fault: zone rules that move a run by half an hour can drop it', async (t) => {
+  const scene = await setUp(t, ['0 9 * * *'], '15T09:10')
+  await scene.planByOldRules('15T09:30')
+  assert.deepEqual(await scene.passTo('16T12:00'), ['16T09:00'])
+})
+
+test("known fault: a new spec between a run's old and new time repeats the run", async (t) => {
+  const scene = await setUp(t, ['0 9 * * *'], '15T08:00')
+  await scene.planByOldRules('16T08:00', { runsNow: true })
+  await scene.passTo('15T08:20')
+  await scene.replaceCron(['0 9 * * 1-5'])
+  assert.deepEqual(await scene.passTo('15T23:00'), ['15T08:00', '15T09:00'])
+})
+
+test('known fault: new zone rules can open the closed day after the planned run', async (t) => {
+  const listRuns = async (createdAt: string, plannedAt: string): Promise<string[]> => {
+    const scene = await setUp(t, ['0 9,17 * * *'], createdAt, { mode: 'PREVIOUS_DAY' })
+    await scene.planByOldRules(plannedAt, { runsNow: true })
+    return await scene.passTo('20T23:00')
+  }
+  assert.deepEqual(await listRuns('19T09:00', '19T17:00'), ['19T09:00', '19T17:00'])
+  const shifted = await listRuns('19T08:00', '19T16:00')
+  assert.deepEqual(shifted, ['19T08:00', '19T17:00', '20T09:00', '20T17:00'])
 })
