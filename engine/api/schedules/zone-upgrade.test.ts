@@ -182,6 +182,14 @@ test('known fault: zone rules that move a run by half an hour can drop it', asyn
   assert.deepEqual(await scene.passTo('16T12:00'), ['16T09:00'])
 })
 
+test('known fault: zone rules that move the last run but not the next can repeat it', async (t) => {
+  const scene = await setUp(t, ['0 9 * * *'], '15T08:00')
+  await scene.planByOldRules('16T09:00', { runsNow: true })
+  await scene.passTo('15T08:20')
+  await scene.update()
+  assert.deepEqual(await scene.passTo('15T23:00'), ['15T08:00', '15T09:00'])
+})
+
 test("known fault: a new spec between a run's old and new time repeats the run", async (t) => {
   const scene = await setUp(t, ['0 9 * * *'], '15T08:00')
   await scene.planByOldRules('16T08:00', { runsNow: true })
