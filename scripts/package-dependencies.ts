@@ -126,7 +126,9 @@ export interface PinnedPackage extends Pick<Locked, 'version' | 'integrity'> {
 export async function fetchPackage(pinned: PinnedPackage, scratch: string): Promise<string> {
   const folder = mkdtempSync(join(scratch, 'npm-'))
   const release = `${pinned.name}@${pinned.version}`
-  await runTool('npm', ['pack', release, '--prefer-offline', '--pack-destination', folder])
+  // A script of `npm pack --dry-run` inherits that setting.
+  const options = ['--prefer-offline', '--dry-run=false', '--pack-destination', folder]
+  await runTool('npm', ['pack', release, ...options])
   const archive = join(folder, readdirSync(folder)[0] ?? '')
   const integrity = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`
   if (integrity !== pinned.integrity) {

@@ -246,8 +246,8 @@ async function fetchPinnedNode(key) {
     console.error(`setup: installing Node ${nodePin.version} for ${platform} into node_modules/`)
     rmSync(dirname(folder), { recursive: true, force: true })
     mkdirSync(folder, { recursive: true })
-    const options = ['--prefer-offline', '--loglevel=error', '--pack-destination', folder]
-    const ran = await runNpm(['pack', release, ...options], 'ignore')
+    const options = ['--prefer-offline', '--dry-run=false', '--loglevel=error']
+    const ran = await runNpm(['pack', release, ...options, '--pack-destination', folder], 'ignore')
     if (ran.status !== 0) return explainNpm(ran, `npm pack ${release}`).message
     const archive = join(folder, readdirSync(folder)[0])
     const hash = createHash('sha512').update(readFileSync(archive)).digest('base64')

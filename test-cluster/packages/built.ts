@@ -52,7 +52,10 @@ export function builtProgram(): Promise<string> {
   })
 }
 
-/** The packages are linked, or copied if the clone is on another file system. */
+/**
+ * The packages are linked, or copied if the clone is on another file system. `prepare` downloads a
+ * Node, and must succeed without it if downloads are forbidden.
+ */
 const prepareClone = `
   git ls-files -z --cached --others --exclude-standard |
     tar -c --null --ignore-failed-read -T - | tar -x -C "$clone"
@@ -61,6 +64,7 @@ const prepareClone = `
   cp -a $link node_modules/{*,.bin} "$clone/node_modules"
   cp node_modules/.package-lock.json "$clone/node_modules"
   cd "$clone"
+  if [ "$SCHEDD_FETCH" = 0 ]; then export npm_config_offline=true; fi
   NODE_COMPILE_CACHE="$clone/node_modules/.cache" npm run prepare --prefix "$clone"
   mv dist/* "$folder"`
 

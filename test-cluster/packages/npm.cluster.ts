@@ -2,7 +2,7 @@
 // the repository, or that its commands do not work on one of the supported Nodes.
 
 import assert from 'node:assert/strict'
-import { chmodSync, cpSync, existsSync, readFileSync, rmSync } from 'node:fs'
+import { chmodSync, cpSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -13,6 +13,8 @@ import { orSkip } from '../servers/missing-tool.ts'
 import { Application, canInstall, kill, npmInstall } from './application.ts'
 import { allPackages, builtProgram, root, tarball, withBuild } from './built.ts'
 import { assertKeepsOwnNode, assertRunsTasks, assertTypeChecks, startDev } from './installed.ts'
+
+const olderNode = 'dist/node/without-libatomic'
 
 /**
  * Given a git URL, npm installs all our tools, runs the script `prepare` and packs the result. That
@@ -27,9 +29,11 @@ async function packRepository(t: TestContext): Promise<string> {
     cpSync(join(root, path), join(clone.folder, path))
   }
   cpSync(await builtProgram(), join(clone.folder, 'dist'), { recursive: true })
-  // npm always compresses at the highest level, which is slow for the real program.
-  clone.write(`${node}/bin/node`, `#!/bin/sh\nexec '${process.execPath}' "$@"\n`)
-  chmodSync(join(clone.folder, node, 'bin/node'), 0o755)
+  // npm always compresses at the highest level, which is slow for the real programs.
+  for (const folder of [node, olderNode]) {
+    clone.write(`${folder}/bin/node`, `#!/bin/sh\nexec '${process.execPath}' "$@"\n`)
+    chmodSync(join(clone.folder, folder, 'bin/node'), 0o755)
+  }
   await clone.run(['npm', 'pack', '--loglevel=error'], { node: 26 })
   return `file:${clone.folder}/schedd-${version}.tgz`
 }
@@ -57,9 +61,9 @@ async function replaceByRepository(
     assertRunsTasks(application, { name, node: 20, kind: 'mjs', endpoint }),
   )
 
-  await t.test('the package has a libatomic for systems that lack one', () => {
-    const library = join('node_modules', name, 'dist/node/libatomic/libatomic.so.1')
-    assert.ok(existsSync(join(application.folder, library)))
+  await t.test('the package has a Node for systems without libatomic', async () => {
+    const node = join('node_modules', name, olderNode, 'bin/node')
+    assert.equal(await application.run([node, '--print', '6 * 7']), '42\n')
   })
 
   await t.test('the package includes the test cluster', async () => {
