@@ -42,7 +42,8 @@ type Variables = Readonly<Record<string, string>>
  * packages and none of the other files that git ignores.
  */
 export function builtProgram(): Promise<string> {
-  return buildOnce('dist', async (folder) => {
+  const part = process.env['SCHEDD_FETCH'] === '0' ? 'dist-without-downloads' : 'dist'
+  return buildOnce(part, async (folder) => {
     const clone = fs.mkdtempSync(join(tmpdir(), 'schedd-clone-'))
     try {
       await run(['bash', '--norc', '-e', '-o', 'pipefail', '-c', prepareClone], { clone, folder })
