@@ -47,7 +47,7 @@ export const clusterCommands = [
     usage: 'finalize',
     summary: 'finish an upgrade: enable the features of the version that all nodes run',
     options: { '--to <version>': 'refuse unless all nodes run this version', ...flags.requestId },
-    examples: ['cluster finalize --to 0.12.0'],
+    examples: ['cluster finalize --to 0.13.0'],
     notes:
       'Until then every node can be rolled back; this cannot be undone.\n' +
       'It is refused while a node is down or runs an older version.',

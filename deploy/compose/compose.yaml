@@ -2,7 +2,7 @@
 name: schedd
 
 x-node: &node
-  image: ${SCHEDD_IMAGE:-schedd:0.12.0}
+  image: ${SCHEDD_IMAGE:-schedd:0.13.0}
   # Load it first: no public registry has this image.
   pull_policy: never
   restart: unless-stopped

@@ -52,7 +52,7 @@ const graceMsDefault = 1_000
 /** How long `stop` waits for a node to acknowledge the reports about abandoned handlers. */
 const lastReportsMsMax = 1_000
 export const leaseTtlMsDefault = 15_000
-export const clientVersion = '@schedd/client 0.12.0'
+export const clientVersion = '@schedd/client 0.13.0'
 
 /**
  * Rejects unknown options. A worker that was given `queue` instead of `queues` would otherwise run

@@ -36,7 +36,9 @@ export const lastBeforeLevel13: Release = { version: '0.8.0', commit: 'c1269a9b'
 export const lastBeforeLevel14: Release = { version: '0.9.0', commit: '6cea2f03' }
 /** The last release without signals and the rewinding of clocks. */
 export const lastBeforeLevel15: Release = { version: '0.10.0', commit: '73745735' }
-export const lastRelease: Release = { version: '0.11.0', commit: '6eeb8eff' }
+/** The last release without growing waits for overruns, late signals and waiting backfills. */
+export const lastBeforeLevel16: Release = { version: '0.11.0', commit: '6eeb8eff' }
+export const lastRelease: Release = { version: '0.12.0', commit: '607c6d40' }
 /** Rolling upgrades and rollbacks are tested from these. */
 export const releases: readonly Release[] = [
   firstRelease,
@@ -46,6 +48,7 @@ export const releases: readonly Release[] = [
   lastBeforeLevel13,
   lastBeforeLevel14,
   lastBeforeLevel15,
+  lastBeforeLevel16,
   lastRelease,
 ]
 /** Is true in the run before a new release, which adds the tests that take too long for CI. */
@@ -69,6 +72,7 @@ export const recordedVersions: readonly Release[] = [
   lastBeforeLevel13,
   lastBeforeLevel14,
   lastBeforeLevel15,
+  lastBeforeLevel16,
   lastRelease,
 ]
 

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	userAgent        = "schedd-go/0.12.0"
+	userAgent        = "schedd-go/0.13.0"
 	responseBytesMax = 32 << 20
 	noToken          = "no token to send: "
 )
