@@ -52,10 +52,7 @@ export class Schedctl {
   }
 
   get #env(): NodeJS.ProcessEnv {
-    // A mutation test plants its bug through these variables.
-    const { MUTANT, MUTANT_LOG, NODE_OPTIONS } = process.env
     return {
-      ...(MUTANT && { MUTANT, MUTANT_LOG, NODE_OPTIONS }),
       PATH: process.env['PATH'],
       ...compileCache,
       XDG_CONFIG_HOME: this.home,

@@ -8,7 +8,7 @@ export interface Part {
   readonly env?: Readonly<Record<string, string>>
 }
 
-const mutantSliceCount = 10
+const mutantSliceCount = 3
 
 const npmRun = (script: string, ...words: string[]): Part['command'] =>
   words.length === 0 ? ['npm', 'run', script] : ['npm', 'run', script, '--', ...words]

@@ -20,9 +20,12 @@ for (const mutant of mutants) {
   })
 }
 
-test('mutants have unique ids, and change only product code', () => {
+test('mutants have unique ids, and change only Raft, storage, the machine or the clock quorum', () => {
   assert.equal(new Set(mutants.map(({ id }) => id)).size, mutants.length)
-  for (const { file } of mutants) assert.doesNotMatch(file, /\.test\.ts$|^test-cluster|simulation/)
+  for (const { file } of mutants) {
+    assert.match(file, /^(raft|storage|engine\/machine)\/|^engine\/leader\/clock-quorum\.ts$/)
+    assert.doesNotMatch(file, /\.test\.ts$|simulation/)
+  }
 })
 
 test('every test file in noticed-by.json exists', () => {

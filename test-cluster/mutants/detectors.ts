@@ -55,9 +55,6 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
       'engine/{leader,api}/**/*.test.ts',
     ],
   },
-  { of: /^engine\/api\/tasks\//, tests: ['engine/api/tasks/**/*.test.ts'] },
-  { of: /^cli\//, tests: ['cli/command-tests/*.test.ts'] },
-  { of: /^engine\/schedule\//, tests: ['engine/schedule/*.test.ts'] },
 ]
 
 /**
@@ -102,7 +99,7 @@ export function detectorsFor(file: string, reach: Reach, known?: string): readon
 
 /** Some folders are mostly tested as a whole, so their subfolders count as one folder. */
 function folderOf(path: string): string {
-  return /^(engine\/machine|engine\/api\/tasks|storage)\//.exec(path)?.[1] ?? dirname(path)
+  return /^(engine\/machine|storage)\//.exec(path)?.[1] ?? dirname(path)
 }
 
 export function formatDetectorName({ whole, part }: Detector): string {

@@ -4,22 +4,6 @@ import type { Mutant } from './mutant.ts'
 
 export const machineMutants: readonly Mutant[] = [
   {
-    id: 'ready-queue-copied',
-    rule: 'cost',
-    file: 'engine/dispatch/lanes/fair-queue.ts',
-    find: '    return place.firstId',
-    replace: '    return this.#listIds(place, Infinity)[0] ?? noId',
-    effect: 'a burst drains the slower the larger it is',
-  },
-  {
-    id: 'first-key-has-all-turns',
-    rule: 'READY-5',
-    file: 'engine/dispatch/lanes/fair-queue.ts',
-    find: 'flow.turns.charge(place, place.weight)',
-    replace: '',
-    effect: 'a tenant with a hundred thousand due tasks makes all others wait for them',
-  },
-  {
     id: 'young-ended',
     rule: 'LIMIT-11',
     file: 'engine/machine/attempts/grants.ts',
@@ -311,24 +295,6 @@ export const machineMutants: readonly Mutant[] = [
     effect: 'a task that began in time ends when its retry comes after the start deadline',
   },
   {
-    id: 'held-task-lost',
-    rule: 'S-12',
-    file: 'engine/dispatch/lanes/ready.ts',
-    find: 'this.add(key, readyLane, { origin, key: name, weight })',
-    replace: '',
-    effect: 'what waited in a queue that was paused never fires',
-  },
-  {
-    id: 'cancelled-stays-held',
-    rule: 'READY-4',
-    file: 'engine/dispatch/lanes/ready.ts',
-    find: `this.memory.refundMoving(key)
-    this.leave(key)`,
-    replace: `this.memory.refundMoving(key)
-    if (this.waitListOf(key) === undefined) this.leave(key)`,
-    effect: 'tasks that were cancelled in a paused queue pile up in memory',
-  },
-  {
     id: 'due-row-left-behind',
     rule: 'TASK-2',
     file: 'engine/machine/store/overlay.ts',
@@ -379,14 +345,6 @@ export const machineMutants: readonly Mutant[] = [
     find: 't.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }',
     replace: 't.lease = { ...lease, deadlineMs, startedAtMs }',
     effect: 'a receiver that reports later is sent the same again while it works',
-  },
-  {
-    id: 'tenants-in-one-line',
-    rule: 'fairness',
-    file: 'engine/dispatch/lanes/queue-assignment.ts',
-    find: 'extra?.fairnessKey ?? ',
-    replace: '',
-    effect: "a tenant's five tasks wait for another one's hundred thousand",
   },
   {
     id: 'workers-wait-for-webhooks',

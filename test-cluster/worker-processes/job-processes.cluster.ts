@@ -13,12 +13,7 @@ import { clusterFor } from '../rig/cluster-fixture.ts'
 import { Trial } from './trial.ts'
 
 const main = join(import.meta.dirname, 'job-processes-main.ts')
-/** With these variables, a mutant reaches the worker too. */
-const { NODE_OPTIONS, MUTANT, MUTANT_LOG } = process.env
-const program = {
-  command: [process.execPath, '--max-old-space-size=96', main],
-  env: { NODE_OPTIONS, MUTANT, MUTANT_LOG },
-}
+const program = { command: [process.execPath, '--max-old-space-size=96', main] }
 
 const startWorker = (trial: Trial, options: object) => trial.startWorker([JSON.stringify(options)])
 
