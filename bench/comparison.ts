@@ -2,7 +2,7 @@
 // run in the order A B C C B A, so that a drift in the machine's speed affects all alike. All use
 // the same webhook receiver, the same payload and the same check that every task arrived.
 
-import { MissingTool } from '../test-cluster/servers/missing-tool.ts'
+import { MissingTool } from '../test-cluster/rig/servers/missing-tool.ts'
 import type { BenchArguments } from './arguments.ts'
 import { Barrier } from './barrier.ts'
 import { type CallBucket, printTimeline } from './call-timeline.ts'

@@ -2,7 +2,7 @@
 // compared.
 
 import { unpackReleased } from '../test-cluster/released/released-program.ts'
-import { redisProgram } from '../test-cluster/servers/redis.ts'
+import { redisProgram } from '../test-cluster/rig/servers/redis.ts'
 import type { BenchArguments } from './arguments.ts'
 import type { Contestant } from './comparison.ts'
 import { Lab } from './lab.ts'

@@ -1,7 +1,7 @@
 // Checks the webhook receiver's records of a benchmark run for lost, early and unexpected
 // deliveries.
 
-import type { ReceiverStats } from '../test-cluster/receiver/receiver.ts'
+import type { ReceiverStats } from '../test-cluster/rig/receiver/receiver.ts'
 import type { Exactness } from './id-bitmap.ts'
 import { describeFaults } from './scenario.ts'
 import type { Sink } from './sink.ts'

@@ -20,7 +20,7 @@ import {
   type Answer,
   type ReceivedRequest,
   startReceiver,
-} from '../test-cluster/receiver/receiver.ts'
+} from '../test-cluster/rig/receiver/receiver.ts'
 import { shiftClock } from './aged/shifted-clock.ts'
 import { computePercentiles } from './distribution.ts'
 import { IdBitmap } from './id-bitmap.ts'

@@ -4,7 +4,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import type { ReceiverStats } from '../test-cluster/receiver/receiver.ts'
+import type { ReceiverStats } from '../test-cluster/rig/receiver/receiver.ts'
 import type { Exactness } from './id-bitmap.ts'
 import { assignCustomers, type Customers } from './realistic/customers.ts'
 import type { DueTask } from './subject.ts'

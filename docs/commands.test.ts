@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
 import { createProgram } from '../cli/whole-program.ts'
-import { manualPages, root } from '../test-cluster/manual/page.ts'
+import { manualPages, root } from '../test-cluster/interfaces/manual/page.ts'
 
 const program = createProgram()
 

@@ -35,7 +35,7 @@ export interface Target {
 }
 
 // Tests override these folders so that no other build empties theirs
-// (test-cluster/packages/built.ts).
+// (test-cluster/operations/packages/built.ts).
 export const dist: string = process.env['SCHEDD_DIST'] || join(root, 'dist')
 export const packages: string = process.env['SCHEDD_PACKAGES'] || join(dist, 'packages')
 export const { version } = readJson(join(root, 'package.json')) as { readonly version: string }

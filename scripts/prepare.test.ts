@@ -1,5 +1,5 @@
 // Tests the last step of an installation from a git URL. A failure means that a registry without
-// Node 24 stops that installation. test-cluster/packages tests the download that succeeds.
+// Node 24 stops that installation. test-cluster/operations/packages tests the download that succeeds.
 // Run: slow
 
 import assert from 'node:assert/strict'

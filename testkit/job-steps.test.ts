@@ -1,5 +1,5 @@
 // Tests how the steps of a job meet the rest of the product: the clock, limits, edits, reruns and
-// reports. The conformance suite and test-cluster/steps test the steps themselves.
+// reports. The conformance suite and test-cluster/features/steps test the steps themselves.
 // Run: slow
 
 import assert from 'node:assert/strict'

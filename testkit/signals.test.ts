@@ -1,5 +1,5 @@
 // Tests how signals meet the rest of the product: sleeps, pauses, edits, repairs, limits and
-// filters. The model in test-cluster/steps tests them under faults, and in every client.
+// filters. The model in test-cluster/features/steps tests them under faults, and in every client.
 // Run: slow
 
 import assert from 'node:assert/strict'

@@ -37,7 +37,7 @@ jobs:
         env:
           RELEASE_PACKAGES: dist/packages
       - name: Read and search the site in a browser
-        run: node test-cluster/manual/site-main.ts
+        run: node test-cluster/interfaces/manual/site-main.ts
       - uses: actions/upload-artifact@v4
         with:
           name: release

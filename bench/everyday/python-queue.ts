@@ -6,8 +6,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { findInstalled } from '../../test-cluster/servers/installed.ts'
-import { MissingTool } from '../../test-cluster/servers/missing-tool.ts'
+import { findInstalled } from '../../test-cluster/rig/servers/installed.ts'
+import { MissingTool } from '../../test-cluster/rig/servers/missing-tool.ts'
 import { pythonPackages } from '../peers/peer-packages.ts'
 import type { JobQueue } from './job-queue.ts'
 

@@ -1,7 +1,7 @@
 // Starts the systems that the everyday scenes compare. Each syncs a write before acknowledging it.
 
-import { startRedis } from '../../test-cluster/servers/redis.ts'
-import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
+import { startRedis } from '../../test-cluster/rig/servers/redis.ts'
+import type { ServerProcess } from '../../test-cluster/rig/servers/server-process.ts'
 import { CostMeter } from '../cost-meter.ts'
 import { type Lab, pause } from '../lab.ts'
 import { MemoryWatch } from '../memory-watch.ts'

@@ -2,7 +2,7 @@
 // started once for all its scenes. Ratios are taken within a pass, and every other pass reverses
 // the order of the sides, so that a drift in the machine's speed favours none.
 
-import { MissingTool } from '../../test-cluster/servers/missing-tool.ts'
+import { MissingTool } from '../../test-cluster/rig/servers/missing-tool.ts'
 import type { BenchArguments } from '../arguments.ts'
 import { closeAfter, orderSides } from '../comparison.ts'
 import { findProgram } from '../contestants.ts'

@@ -1,8 +1,8 @@
 // The benchmark adapter for BullMQ, on a single Redis server or on one with two replicas. It uses
 // the best documented settings for this workload.
 
-import { startRedis } from '../../test-cluster/servers/redis.ts'
-import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
+import { startRedis } from '../../test-cluster/rig/servers/redis.ts'
+import type { ServerProcess } from '../../test-cluster/rig/servers/server-process.ts'
 import { buildOrder } from '../realistic/customers.ts'
 import { payload } from '../registration.ts'
 import { dailyAt, type DueTask, runSuffix } from '../subject.ts'

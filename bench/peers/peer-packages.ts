@@ -8,7 +8,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { MissingTool } from '../../test-cluster/servers/missing-tool.ts'
+import { MissingTool } from '../../test-cluster/rig/servers/missing-tool.ts'
 
 const folder = join(import.meta.dirname, 'packages')
 const stamp = join(folder, 'node_modules', '.package-lock.json')

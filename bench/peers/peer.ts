@@ -1,7 +1,7 @@
 // The interface of a peer, which is another scheduler that the benchmarks compare with schedd.
 // bullmq.ts and graphile-worker.ts implement it.
 
-import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
+import type { ServerProcess } from '../../test-cluster/rig/servers/server-process.ts'
 import type { DueTask } from '../subject.ts'
 
 /** Sends a task's webhook. Rejects unless the response has the status 200. */

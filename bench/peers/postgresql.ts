@@ -1,8 +1,8 @@
 // Starts the PostgreSQL server for benchmarks of Graphile Worker and DBOS. It is tuned as guides
 // for busy job queues recommend, and fsync stays on.
 
-import { startPostgres } from '../../test-cluster/servers/postgresql.ts'
-import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
+import { startPostgres } from '../../test-cluster/rig/servers/postgresql.ts'
+import type { ServerProcess } from '../../test-cluster/rig/servers/server-process.ts'
 
 const settings = [
   'shared_buffers=1GB',

@@ -1,8 +1,8 @@
 // A Redis with two replicas is comparable to three nodes, if its callers wait for a replica. With
 // `appendfsync always`, a replica syncs its log before it sends anything, so WAIT covers the sync.
 
-import { startRedis } from '../../test-cluster/servers/redis.ts'
-import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
+import { startRedis } from '../../test-cluster/rig/servers/redis.ts'
+import type { ServerProcess } from '../../test-cluster/rig/servers/server-process.ts'
 import { peerPackage } from './peer-packages.ts'
 
 interface Redis {

@@ -2,9 +2,9 @@
 // to the sink. nginx keeps its defaults of 75 idle seconds and 1,000 requests for a connection.
 
 import { readFileSync, writeFileSync } from 'node:fs'
-import { type NameReply, NameServer } from '../../test-cluster/servers/name-server.ts'
-import { startProxy } from '../../test-cluster/servers/proxies.ts'
-import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
+import { type NameReply, NameServer } from '../../test-cluster/rig/servers/name-server.ts'
+import { startProxy } from '../../test-cluster/rig/servers/proxies.ts'
+import type { ServerProcess } from '../../test-cluster/rig/servers/server-process.ts'
 import type { Figure } from '../distribution.ts'
 import { findCertificates } from './certificates.ts'
 import { type Customers, warmUpPort } from './customers.ts'

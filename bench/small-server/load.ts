@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { type TaskInput, Worker } from '#sdk'
-import { startSlowReceiver } from '../../test-cluster/soak/targets.ts'
-import type { Work } from '../../test-cluster/soak/traffic.ts'
+import { startSlowReceiver } from '../../test-cluster/operations/soak/targets.ts'
+import type { Work } from '../../test-cluster/operations/soak/traffic.ts'
 import type { Server } from './server.ts'
 
 const pendingCount = 100_000

@@ -1,5 +1,5 @@
 // Tests exporting the .proto files. A failure means that `schedctl proto export` changes the API on
-// the wire, or destroys a user's file. test-cluster/languages compiles what it writes.
+// the wire, or destroys a user's file. test-cluster/interfaces/languages compiles what it writes.
 // Run: slow
 
 import assert from 'node:assert/strict'

@@ -1,4 +1,4 @@
-// An example request for each REST call. test-cluster/api/discovery.cluster.ts sends them to
+// An example request for each REST call. test-cluster/interfaces/api/discovery.cluster.ts sends them to
 // a node, after replacing every host under example.com by one of its own.
 
 export interface MethodExample {

@@ -31,19 +31,19 @@ const pins: readonly SeededRun[] = [
   },
   // A former leader forgot its hanging attempts, so a healthy route queued up behind them.
   {
-    file: 'test-cluster/delivery/sick-routes.test.ts',
+    file: 'test-cluster/features/delivery/sick-routes.test.ts',
     seed: 181_226_811,
     test: 'a route that flaps delays no other, with seed 181226811',
   },
   // A former leader learned nothing from its timeouts, and filled its connections a second time.
   {
-    file: 'test-cluster/delivery/sick-routes.test.ts',
+    file: 'test-cluster/features/delivery/sick-routes.test.ts',
     seed: 866_299_734,
     test: 'a partition that hangs delays no other, with seed 866299734',
   },
   // Tasks that waited on disk did not advance their shard's clock, and were shown as not due.
   {
-    file: 'test-cluster/queues/tenant-model.test.ts',
+    file: 'test-cluster/features/queues/tenant-model.test.ts',
     seed: 414_341_593,
     seeds: 1,
     test: 'the tenants of seed 414341593 share little memory',

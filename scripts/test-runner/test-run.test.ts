@@ -58,7 +58,7 @@ test('a test gets more time when it covers all releases', () => {
   }
   const [upgrade, all] = ['test-cluster/released/upgrade.cluster.ts', { RELEASED_ALL: '1' }]
   assert.equal(limitOf(upgrade, all), 8 * limitOf(upgrade, {}))
-  assert.equal(limitOf('test-cluster/api/other.cluster.ts', all), limitOf(upgrade, {}))
+  assert.equal(limitOf('test-cluster/interfaces/api/other.cluster.ts', all), limitOf(upgrade, {}))
 })
 
 test('a process that ends early names the last test that it has reported', async () => {

@@ -131,7 +131,7 @@ describe('the graph', () => {
   })
   test('two folders that may import everything must not import each other', () => {
     const oneWay = { 'docs/a.ts': "import { b } from '../test-cluster/rig/b.ts'" }
-    const back = { 'test-cluster/manual/c.ts': "import { d } from '../../docs/d.ts'" }
+    const back = { 'test-cluster/interfaces/manual/c.ts': "import { d } from '../../docs/d.ts'" }
     assert.deepEqual(findLayerCycles(treeOf(oneWay)), [])
     assert.equal(findLayerCycles(treeOf({ ...oneWay, ...back })).length, 1)
   })

@@ -58,7 +58,10 @@ test('a row whose payload is unclear is refused with the field', () => {
 })
 
 test('the outbox takes the ids that a node takes, as do those of Python and Go', () => {
-  const file = new URL('../../test-cluster/conformance/vectors/task-ids.json', import.meta.url)
+  const file = new URL(
+    '../../test-cluster/interfaces/conformance/vectors/task-ids.json',
+    import.meta.url,
+  )
   const ids = JSON.parse(readFileSync(file, 'utf8')) as Record<'valid' | 'invalid', string[]>
   for (const taskId of ids.valid) checkLimits({ taskId })
   for (const taskId of ids.invalid) assert.throws(() => checkLimits({ taskId }), /taskId/, taskId)

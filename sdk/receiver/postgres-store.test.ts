@@ -1,6 +1,6 @@
 // Tests how the PostgreSQL dedupe store handles a failed rollback. A failure means that the pool
 // hands out a connection with an open transaction. The store's contract is tested against a real
-// server in test-cluster/delivery/receiver-stores.cluster.ts.
+// server in test-cluster/features/delivery/receiver-stores.cluster.ts.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -11,7 +11,7 @@ import { test } from 'node:test'
 import { isOlder } from '#engine/kernel/version'
 import { checkout } from '../released-programs/project.ts'
 import { lastBeforeLevel14, unpackReleased } from '../released/released-program.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 import { assertOnlyKnownBreaks, comparedReleases } from './known-breaks.ts'
 import { listTypeBreaks, loadTypes } from './typescript-api.ts'
 

@@ -18,9 +18,9 @@ import {
   findMaven,
   formatDependency,
   quickStartFlags,
-} from '../servers/maven-artifacts.ts'
-import { MissingTool, orSkip } from '../servers/missing-tool.ts'
-import { withColdCache } from '../servers/tool-cache.ts'
+} from '../rig/servers/maven-artifacts.ts'
+import { MissingTool, orSkip } from '../rig/servers/missing-tool.ts'
+import { withColdCache } from '../rig/servers/tool-cache.ts'
 import { checkout, type Project, projectFor, run } from './project.ts'
 import { readReleasedDocument } from './released-document.ts'
 

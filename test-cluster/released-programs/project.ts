@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { type Release, unpackReleased } from '../released/released-program.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 
 export const checkout: string = join(import.meta.dirname, '../..')
 

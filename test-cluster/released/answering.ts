@@ -7,7 +7,7 @@ import {
   type ReceivedRequest,
   type Receiver,
   startReceiver,
-} from '../receiver/receiver.ts'
+} from '../rig/receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { receiverHost } from './fill/step.ts'
 

@@ -8,8 +8,8 @@ import test from 'node:test'
 import type { Page } from 'playwright-core'
 import type { SchedulerClient } from '#sdk'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
-import { browserFor, open } from '../dashboard/tab.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import { browserFor, open } from '../interfaces/dashboard/tab.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 import { lastWithoutCreationIndex, unpackReleased } from './released-program.ts'
 
 /** This is more tasks than a cluster sorts without an index. */

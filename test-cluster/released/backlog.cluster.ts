@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import test from 'node:test'
 import { SchedulerClient } from '#sdk'
 import { clusterFor, eventually } from '../rig/cluster-fixture.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 import { eventMsMax } from './mixed-cluster.ts'
 import { lastBeforeLevel14, unpackReleased } from './released-program.ts'
 

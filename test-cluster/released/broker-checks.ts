@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import type { SchedulerClient } from '#sdk'
-import { startNatsBroker } from '../brokers/brokers.ts'
+import { startNatsBroker } from '../features/brokers/brokers.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 
 interface BrokerChecks {
   upgraded(): Promise<void>

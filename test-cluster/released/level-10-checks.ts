@@ -2,7 +2,7 @@
 // where they stopped.
 
 import assert from 'node:assert/strict'
-import type { ReceivedRequest } from '../receiver/receiver.ts'
+import type { ReceivedRequest } from '../rig/receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { collectEvent, level10Home, makeChild } from './fill/level-10.ts'
 import { webhook } from './fill/step.ts'

@@ -2,7 +2,7 @@
 // where they stopped. Call the checks a day after the recording.
 
 import assert from 'node:assert/strict'
-import type { ReceivedRequest } from '../receiver/receiver.ts'
+import type { ReceivedRequest } from '../rig/receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { announceWorker, enqueueOnce, level11Home, listWeekendRuns } from './fill/level-11.ts'
 import { ask, asString, type JsonObject } from './rest.ts'

@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { ProcessCluster } from '#cli/local-cluster'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
-import { configure } from '../backup/operator.ts'
+import { configure } from '../operations/backup/operator.ts'
 
 const hook = join(import.meta.dirname, './clock-hook.ts')
 const schedctl = join(import.meta.dirname, '../../cli/main.ts')

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 import { unpackReleased } from './released-program.ts'
 
 const runCount = 200

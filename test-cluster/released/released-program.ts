@@ -8,10 +8,10 @@ import { dirname, join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { isOlder } from '#engine/kernel/version'
 import { writeBundle } from '../../scripts/test-runner/program-bundle.ts'
-import { findInstalled } from '../servers/installed.ts'
-import { createFolderOnce } from '../servers/made-once.ts'
-import { MissingTool } from '../servers/missing-tool.ts'
-import { withFolderLock } from '../servers/tool-cache.ts'
+import { findInstalled } from '../rig/servers/installed.ts'
+import { createFolderOnce } from '../rig/servers/made-once.ts'
+import { MissingTool } from '../rig/servers/missing-tool.ts'
+import { withFolderLock } from '../rig/servers/tool-cache.ts'
 
 const run = promisify(execFile)
 const root = dirname(dirname(import.meta.dirname))

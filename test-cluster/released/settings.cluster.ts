@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { allSettings } from '#engine/kernel/config-settings'
 import { isOlder, version } from '#engine/kernel/version'
-import { orSkip } from '../servers/missing-tool.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 import { firstRelease, recordedVersions, unpackReleased } from './released-program.ts'
 
 // The first release does not export its schema.

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { keepLogFilesOnFailure } from '../rig/node-logs.ts'
-import { installed } from '../servers/installed.ts'
+import { installed } from '../rig/servers/installed.ts'
 import type { Answers } from './questions.ts'
 import type { Release } from './released-program.ts'
 

@@ -7,8 +7,8 @@ import { copyFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from '
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { installed } from '../servers/installed.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import { installed } from '../rig/servers/installed.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 import { testedReleases, unpackReleased } from './released-program.ts'
 
 const checkout = join(import.meta.dirname, '../..')

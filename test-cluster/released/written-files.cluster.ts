@@ -8,7 +8,7 @@ import { join, matchesGlob, relative } from 'node:path'
 import { test } from 'node:test'
 import { loadConfig } from '#engine'
 import { connectTo, type Machine, machineFor } from '../rig/machine.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import { orSkip } from '../rig/servers/missing-tool.ts'
 import { lastRelease, unpackReleased } from './released-program.ts'
 
 /** Lists all files of a machine by what reads them below. A new kind of file needs a check too. */

@@ -5,7 +5,7 @@ import { rmSync } from 'node:fs'
 import type { TestContext } from 'node:test'
 import { SchedulerClient, type SchedulerClientOptions } from '#sdk'
 import { type ClusterOptions, ProcessCluster } from '#cli/local-cluster'
-import { type Receiver, type ReceiverOptions, startReceiver } from '../receiver/receiver.ts'
+import { type Receiver, type ReceiverOptions, startReceiver } from './receiver/receiver.ts'
 import { hasPassed, keepLogsOnFailure } from './node-logs.ts'
 
 /** With `SCHEDD_TEST_KEEP=1`, the files of a failed test are kept. */

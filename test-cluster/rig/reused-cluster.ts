@@ -3,7 +3,7 @@
 
 import { after, type TestContext } from 'node:test'
 import { type ClusterOptions, ProcessCluster } from '#cli/local-cluster'
-import { startReceiver } from '../receiver/receiver.ts'
+import { startReceiver } from './receiver/receiver.ts'
 import { clientFor, type Fixture, type FixtureOptions } from './cluster-fixture.ts'
 import { keepLogsOnFailure } from './node-logs.ts'
 

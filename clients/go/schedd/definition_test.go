@@ -139,7 +139,7 @@ func TestEnqueueTxWritesTheJobToTheOutbox(t *testing.T) {
 
 func TestTheOutboxTakesTheIDsThatANodeTakes(t *testing.T) {
 	var ids struct{ Valid, Invalid []string }
-	check(t, json.Unmarshal(must(os.ReadFile("../../../test-cluster/conformance/vectors/task-ids.json")), &ids), nil)
+	check(t, json.Unmarshal(must(os.ReadFile("../../../test-cluster/interfaces/conformance/vectors/task-ids.json")), &ids), nil)
 	job := Define[refund, None]("refund")
 	for _, id := range ids.Valid {
 		equal(t, must(job.EnqueueTx(t.Context(), &recordedSQL{}, refund{1}, EnqueueOptions{ID: id})), id)

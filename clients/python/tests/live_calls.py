@@ -1,6 +1,7 @@
 """If this breaks, a call of the client does not do on a real node what it says.
 
-test-cluster/clients/python-package.cluster.ts starts the node, with TLS and access control.
+test-cluster/interfaces/clients/python-package.cluster.ts starts the node, with TLS and access
+control.
 """
 
 import asyncio

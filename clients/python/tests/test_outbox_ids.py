@@ -7,7 +7,7 @@ from pathlib import Path
 from schedd import SchedulerError
 from schedd._outbox_rows import build_row
 
-VECTORS = Path(__file__).parents[3] / "test-cluster/conformance/vectors/task-ids.json"
+VECTORS = Path(__file__).parents[3] / "test-cluster/interfaces/conformance/vectors/task-ids.json"
 
 
 class OutboxIds(unittest.TestCase):

@@ -1,5 +1,5 @@
 // Checks that conflicting schedule options cause a warning, and that valid ones do not.
-// test-cluster/pairs covers the combinations whose effect shows within its 90 seconds.
+// test-cluster/search/pairs covers the combinations whose effect shows within its 90 seconds.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

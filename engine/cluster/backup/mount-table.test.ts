@@ -1,4 +1,4 @@
-// Tests the reading of the mount table, in the cases that test-cluster/backup/mounts.cluster.ts
+// Tests the reading of the mount table, in the cases that test-cluster/operations/backup/mounts.cluster.ts
 // cannot stage. A failure means that backups go to an unplugged disk, or fail on a sound one.
 
 import assert from 'node:assert/strict'

@@ -1,6 +1,6 @@
 // Collects a node's Prometheus metrics. This file adds those about the process, dispatch and
 // health, and the metrics-*.ts files add the rest. docs/operate/monitoring.md lists them all, and
-// the tests in test-cluster/monitoring keep that list complete.
+// the tests in test-cluster/operations/monitoring keep that list complete.
 
 import { X509Certificate } from 'node:crypto'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'

@@ -1,4 +1,4 @@
-// Command driver lets the cluster tests use this client. test-cluster/conformance/README.md
+// Command driver lets the cluster tests use this client. test-cluster/interfaces/conformance/README.md
 // describes the protocol.
 package main
 

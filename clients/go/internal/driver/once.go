@@ -1,4 +1,4 @@
-// This file runs the commands that need PostgreSQL. test-cluster/clients/once.cluster.ts checks their
+// This file runs the commands that need PostgreSQL. test-cluster/interfaces/clients/once.cluster.ts checks their
 // effects.
 
 package main

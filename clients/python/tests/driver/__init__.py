@@ -1,4 +1,4 @@
 """The program through which the cluster tests use this client: python -m driver blocking|asyncio
 
-test-cluster/conformance/README.md describes its protocol.
+test-cluster/interfaces/conformance/README.md describes its protocol.
 """

@@ -1,4 +1,7 @@
-"""The programs that misbehave on purpose. test-cluster/conformance/README.md describes them."""
+"""The programs that misbehave on purpose.
+
+test-cluster/interfaces/conformance/README.md describes them.
+"""
 
 import asyncio
 import gc

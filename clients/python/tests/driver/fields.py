@@ -1,4 +1,4 @@
-"""Takes the steps of test-cluster/every-field/route.ts through this client's typed calls."""
+"""Takes the steps of test-cluster/interfaces/every-field/route.ts through the typed calls."""
 
 from typing import Any
 

@@ -1,4 +1,7 @@
-"""The commands that need PostgreSQL. test-cluster/clients/once.cluster.ts checks their effects."""
+"""The commands that need PostgreSQL.
+
+test-cluster/interfaces/clients/once.cluster.ts checks their effects.
+"""
 
 import os
 import signal

@@ -1,6 +1,6 @@
 // Tests the order in which bulk operations visit tasks that wait for each other. A failure means
 // that a bulk cancel fails or starts a task that it was to cancel, or a bulk redrive leaves out a
-// dead letter. test-cluster/family-model checks the order in random families.
+// dead letter. test-cluster/features/family-model checks the order in random families.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,0 +1,6 @@
+// A module of its own, so that the client does not depend on errgroup.
+module schedd.invalid/schedd.git/test-cluster/features/steps/go
+
+go 1.27
+
+require golang.org/x/sync v0.1.0

@@ -1,0 +1,150 @@
+// Conformance cases for the steps of a job. A step's result names the attempt that has run it, so
+// a repeated step changes the job's result.
+
+import assert from 'node:assert/strict'
+import type { SchedulerClient, TaskInput } from '#sdk'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
+import { waitMsMax } from './event-log.ts'
+import type { Action } from './typescript-steps.ts'
+
+interface StepCaseContext {
+  readonly admin: SchedulerClient
+  readonly unique: string
+  /** The job that interprets the actions. Python has a blocking and an async one. */
+  readonly handler: string
+}
+
+const run = (name: string, more: Partial<Action> = {}): Action => ({ do: 'run', name, ...more })
+const sleep = (name: string, millis = 0): Action => ({ do: 'sleep', name, millis })
+const call = (name: string, ...inner: Action[]): Action => ({ do: 'call', name, inner })
+const within = (kind: Action['do'], ...inner: Action[]): Action => ({ do: kind, inner })
+
+async function start(
+  scene: StepCaseContext,
+  actions: Action[],
+  more: TaskInput = {},
+): Promise<void> {
+  const { admin, unique: taskId, handler } = scene
+  await admin.createTask({ taskId, worker: { handler }, payload: { actions }, ...more })
+}
+
+/** Waits for a job's end, and returns its result, or the type and message of its error. */
+async function readEnd({ admin, unique }: StepCaseContext): Promise<string> {
+  const { state, result, lastError } = await admin.waitTask(unique, { timeoutMs: waitMsMax })
+  if (state === 'COMPLETED') return JSON.parse(Buffer.from(result?.data ?? []).toString()) as string
+  return `${lastError?.errorType}: ${lastError?.message}`
+}
+
+async function play(scene: StepCaseContext, actions: Action[], more?: TaskInput): Promise<string> {
+  await start(scene, actions, more)
+  return await readEnd(scene)
+}
+
+const mistakes: Readonly<Record<string, readonly [Action[], RegExp, TaskInput?]>> = {
+  unstorable: [
+    [run('a', { how: 'unstorable' })],
+    /a is invalid: it has run, but its result cannot/,
+  ],
+  large: [[run('a', { size: 150_000 }), run('b', { size: 150_000 })], /b is invalid: .*256 KiB/],
+  nested: [[run('a', { how: 'nested' })], /inner is invalid: it is inside another step/],
+  unnamed: [[run('a', { how: 'nested-unnamed' })], /inner is invalid: it is inside another step/],
+  nameless: [[run('')], /its name must have 1 to 200 bytes/],
+  twins: [[within('parallel', run('a'), run('a'))], /parallel steps need names of their own/],
+  kind: [[within('first', run('a'), run('b', { fails: 1 })), sleep('a')], /with the kind run/],
+  once: [[run('a')], /an at-most-once job has no steps/, { deliveryGuarantee: 'AT_MOST_ONCE' }],
+  far: [[sleep('a', 400_000_000_000)], /must end within 10 years/],
+}
+
+export const stepCases: Readonly<Record<string, (scene: StepCaseContext) => Promise<void>>> = {
+  async 'each step has its own attempts, key and log, and a repeated name is numbered'(scene) {
+    const actions = [run('a'), run('a', { fails: 2 }), sleep('z'), run('b', { fails: 2 })]
+    assert.equal(await play(scene, actions), 'a@1 a@3 slept b@5')
+    const steps = await scene.admin.getTaskSteps(scene.unique)
+    const facts = steps.map(
+      ({ name, attemptCount, log }) => `${name} ${attemptCount} ${log.length}`,
+    )
+    assert.deepEqual(facts.toSorted(), ['a 1 1', 'a#2 3 3', 'b 3 3', 'z 0 0'])
+    const keys = new Set(steps.flatMap(({ log }) => log.map(({ message }) => message)))
+    assert.match([...keys].join(), /^[0-9a-f]{32},[0-9a-f]{32},[0-9a-f]{32}$/)
+  },
+
+  async 'the last attempt of one step is the first of the next'(scene) {
+    const actions = [run('a', { how: 'last', fails: 2 }), run('b', { how: 'last' })]
+    assert.equal(await play(scene, actions), 'true false')
+  },
+
+  async 'a step cannot start children'(scene) {
+    assert.match(await play(scene, [run('a', { how: 'start' })]), /a step cannot start children/)
+  },
+
+  async 'a handler catches only the last failure of a step'(scene) {
+    const doomed = [
+      run('a', { fails: 9 }),
+      run('b', { how: 'permanent' }),
+      call('c', run('d', { fails: 9 })),
+    ]
+    const actions = [...doomed.map((one) => within('try', one)), run('e')]
+    assert.equal(await play(scene, actions), 'caught:a caught:b caught:c e@4')
+  },
+
+  async 'a handler that swallows all errors skips neither a retry nor a sleep of a step'(scene) {
+    const { admin, unique } = scene
+    await start(scene, [
+      within('swallow', run('a', { fails: 1 })),
+      within('swallow', sleep('z', 3_600_000)),
+      run('b'),
+    ])
+    await eventually('it sleeps', async () => (await admin.getTask(unique)).snoozed || 'not yet')
+    assert.equal((await admin.getTask(unique)).steps?.totalCount, 2)
+    await admin.runTask(unique)
+    assert.equal(await readEnd(scene), 'a@2 slept b@2')
+  },
+
+  async 'a step enqueues its job once'(scene) {
+    const result = await play(scene, [{ do: 'enqueue', name: 'a', inner: [run('b')] }, sleep('z')])
+    const [unique = ''] = result.split(' ')
+    assert.equal(await readEnd({ ...scene, unique }), 'b@1')
+    assert.equal((await scene.admin.getTask(unique)).parent, undefined)
+  },
+
+  async 'a redrive continues at the step that ended the job, also inside a call'(scene) {
+    const broken = run('c', { how: 'permanent' })
+    // The second branch takes a step after the failure, which therefore is not the last one.
+    const both = within('parallel', broken, within('try', run('d'), run('e')))
+    const actions = [within('try', run('a', { how: 'permanent' })), call('b', run('f'), both)]
+    assert.equal(
+      await play(scene, actions),
+      'StepFailed: the step b has failed: the step c has failed: no',
+    )
+    await scene.admin.call('RetryTask', {
+      namespace: scene.admin['namespace'],
+      taskId: scene.unique,
+    })
+    assert.match(await readEnd(scene), /^caught:a f@1 c@2\|d@1 e@\d$/)
+  },
+
+  async 'each step has the whole timeout'(scene) {
+    const actions = Array.from({ length: 12 }, () => run('a', { millis: 400 }))
+    assert.match(await play(scene, actions, { attemptTimeoutMs: 4_000 }), /a@1$/)
+  },
+
+  async 'the list of steps names the one that has timed out'(scene) {
+    const limits = { attemptTimeoutMs: 3_000, retry: { maxAttempts: 1 } }
+    await start(scene, [run('a'), run('b', { millis: 7_000 })], limits)
+    await eventually('the step is listed', async () => {
+      const steps = await scene.admin.getTaskSteps(scene.unique)
+      const states = steps.map(({ name, state }) => `${name} ${state}`).join(', ')
+      return states === 'a COMPLETED, b TIMED_OUT' || states
+    })
+  },
+
+  async 'a mistake with steps cannot be caught, and is not retried'(scene) {
+    for (const [name, [actions, message, more]] of Object.entries(mistakes)) {
+      const own = { ...scene, unique: `${scene.unique}-${name}` }
+      const end = await play(own, [within('swallow', ...actions)], more)
+      assert.match(end, /^InvalidStep: /, name)
+      assert.match(end, message)
+      assert.equal((await scene.admin.getTask(own.unique)).attemptCount, name === 'kind' ? 2 : 1)
+    }
+  },
+}
