@@ -9,7 +9,7 @@ import { type SchedulerClient, Worker } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { eventMsMax, type MixedCluster } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
-import { getList } from './questions.ts'
+import { getList } from './answers/questions.ts'
 import { ask, asString, type JsonObject } from './rest.ts'
 
 const limits = {

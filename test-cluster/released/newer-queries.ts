@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { receiverHost } from './fill/step.ts'
-import { getList } from './questions.ts'
+import { getList } from './answers/questions.ts'
 import { ask, askAll, type JsonObject, Refused, asString } from './rest.ts'
 
 const home = '/v1/namespaces/queried'

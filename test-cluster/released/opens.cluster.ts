@@ -13,20 +13,20 @@ import { machineFor } from '../rig/machine.ts'
 import { summarizeList } from '../rig/checkers/delivery-check.ts'
 import { headerOf, type ReceivedRequest } from '../rig/receiver/receiver.ts'
 import { orSkip } from '../rig/servers/missing-tool.ts'
-import { answeringFor } from './answering.ts'
-import { differences } from './differences.ts'
+import { answeringFor } from './executors/answering.ts'
+import { differences } from './answers/differences.ts'
 import { signingSecret } from './fill/resources.ts'
 import { receiverPort, webhook } from './fill/step.ts'
 import { lastNamespace, lateTasks } from './fill/tasks.ts'
-import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
-import { finishDeploy, finishWaitingRuns } from './level-11-checks.ts'
-import { endRecordedLeases, rollBackDeploy, undoRecordedCancel } from './level-12-checks.ts'
-import { finishLevel13 } from './level-13-checks.ts'
-import { finishLevel14, reopenPaidDay, suspendRecordedJob } from './level-14-checks.ts'
-import { finishLevel15 } from './level-15-checks.ts'
+import { extendDigest, finishGroupsAndDigest } from './checks/level-10.ts'
+import { finishDeploy, finishWaitingRuns } from './checks/level-11.ts'
+import { endRecordedLeases, rollBackDeploy, undoRecordedCancel } from './checks/level-12.ts'
+import { finishLevel13 } from './checks/level-13.ts'
+import { finishLevel14, reopenPaidDay, suspendRecordedJob } from './checks/level-14.ts'
+import { finishLevel15 } from './checks/level-15.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
-import { type Answers, fetchAnswers, getList } from './questions.ts'
-import { fieldsNewSince } from './released-fields.ts'
+import { type Answers, fetchAnswers, getList } from './answers/questions.ts'
+import { fieldsNewSince } from './answers/released-fields.ts'
 import {
   hasLevel10,
   hasLevel11,
@@ -48,7 +48,7 @@ import {
   type Recording,
   recoveryFolder,
   unpackData,
-} from './stored.ts'
+} from './fixtures/stored.ts'
 
 const home = '/v1/namespaces/default'
 const dayMs = 86_400_000

@@ -16,7 +16,7 @@ import { startReceiver } from '../rig/receiver/receiver.ts'
 import { eventually, within } from '../rig/cluster-fixture.ts'
 import { Load } from '../rig/load.ts'
 import { orSkip } from '../rig/servers/missing-tool.ts'
-import { answeringFor } from './answering.ts'
+import { answeringFor } from './executors/answering.ts'
 import { splitIntoChains, relocateSteps } from './fill/elsewhere.ts'
 import { resourceKinds } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
@@ -32,11 +32,11 @@ import {
   startReleased,
 } from './mixed-cluster.ts'
 import { askQueries, prepareQueries } from './newer-queries.ts'
-import { getList } from './questions.ts'
+import { getList } from './answers/questions.ts'
 import { firstRelease, lastRelease, type Release, testedReleases } from './released-program.ts'
 import { ask, askAll, Refused, write } from './rest.ts'
 import { follow, readCommands, schedctl } from './upgrade-page.ts'
-import { work } from './work.ts'
+import { work } from './executors/work.ts'
 
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
 const patiently = { timeoutMs: eventMsMax, everyMs: 500 }

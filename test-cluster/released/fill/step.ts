@@ -11,7 +11,7 @@ export const receiverHost = '127.88.94.1'
 export const receiverPort = 8_699
 
 /**
- * Builds a webhook target for the receiver. The path selects the response (see ../answering.ts).
+ * Builds a webhook target for the receiver. The path selects the response (see executors/answering.ts).
  */
 export const webhook = (path: string, more: object = {}): { readonly webhook: object } => ({
   webhook: { url: `http://${receiverHost}:${receiverPort}/${path}`, ...more },

@@ -174,7 +174,7 @@ const held: readonly Step[] = [
 
 export const tasks: readonly Step[] = [...pending, ...ended, ...held]
 
-/** The tasks for the worker in ../work.ts. Their ids describe what it does with them. */
+/** The tasks for the worker in executors/work.ts. Their ids describe what it does with them. */
 export const workerTasks: readonly Step[] = [
   'done-by-worker',
   'dead-by-worker',
