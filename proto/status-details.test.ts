@@ -12,7 +12,7 @@ const rich: RichStatus = {
     {
       type: 'BadRequest',
       fieldViolations: [
-        { field: 'task.queue', description: 'too long' },
+        { field: 'task.queue', description: 'there is none', reason: 'QUEUE_NOT_FOUND' },
         { field: 'task.priority', description: 'must be 0 to 9' },
       ],
     },
@@ -79,6 +79,16 @@ test('what is encoded fits a header; the first details stay (PROTO-6)', () => {
     decoded?.details.map((detail) => detail.type),
     ['BadRequest'],
   )
+})
+
+test('violations that exceed a header are dropped one by one (PROTO-6)', () => {
+  const violation = { field: 'queue', description: 'x'.repeat(300), reason: 'QUEUE_NOT_FOUND' }
+  const keep = (count: number): RichStatus => ({
+    code: 3,
+    message: 'invalid',
+    details: [{ type: 'BadRequest', fieldViolations: Array(count).fill(violation) }],
+  })
+  assert.deepStrictEqual(decodeStatus(encodeStatus(keep(20))), keep(15))
 })
 
 test('bytes that are no status are no status', () => {

@@ -16,6 +16,7 @@ const messageCharsMax = 1_024
 interface FieldViolation {
   readonly field: string
   readonly description: string
+  readonly reason?: string
 }
 
 export type StatusDetail =
@@ -51,14 +52,16 @@ export function richStatus({ code = 0, message = '', details = [] }: Status): Ri
 
 /** Encodes a status for the trailer {@link statusDetailsKey}, dropping details until it fits. */
 export function encodeStatus(status: RichStatus): Buffer {
-  const object = statusObject(status)
-  const codec = apiCodecByFullName('google.rpc.Status')
-  let bytes = codec.encode(object)
-  while (bytes.length > statusBytesMax && object.details.length > 0) {
-    object.details.pop()
-    bytes = codec.encode(object)
+  const bytes = apiCodecByFullName('google.rpc.Status').encode(statusObject(status))
+  const last = status.details.at(-1)
+  if (bytes.length <= statusBytesMax || last === undefined) return bytes
+  const details = status.details.slice(0, -1)
+  // A client can act on the first violations, for example by creating their queues.
+  if (last.type === 'BadRequest' && last.fieldViolations.length > 1) {
+    const fieldViolations = last.fieldViolations.slice(0, violationCountMax).slice(0, -1)
+    details.push({ ...last, fieldViolations })
   }
-  return bytes
+  return encodeStatus({ ...status, details })
 }
 
 /** Decodes a status. Bad bytes give undefined, since throwing would hide the original error. */
@@ -102,7 +105,10 @@ function decodeDetail({ type_url: url, value }: PackedDetail): StatusDetail {
   if (type === 'ErrorInfo') return { type, ...decode() } as StatusDetail
   if (type === 'BadRequest') {
     const { fieldViolations: all } = decode() as { fieldViolations: FieldViolation[] }
-    return { type, fieldViolations: all.map(({ field, description }) => ({ field, description })) }
+    const fieldViolations = all.map(({ field, description, reason }) =>
+      reason ? { field, description, reason } : { field, description },
+    )
+    return { type, fieldViolations }
   }
   if (type !== 'RetryInfo') return { type: 'Unknown', typeUrl: url, value: Uint8Array.from(value) }
   const { seconds = 0, nanos = 0 } =

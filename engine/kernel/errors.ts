@@ -105,6 +105,8 @@ export type ErrorCode = keyof typeof errorTable
 export interface FieldViolation {
   readonly field: string
   readonly description: string
+  /** Set if the field names a queue that does not exist. Clients see it as `QUEUE_NOT_FOUND`. */
+  readonly missingQueue?: string
 }
 
 /** An error with a stable code, for callers of the engine. */

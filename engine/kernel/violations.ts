@@ -9,7 +9,11 @@ export class Violations {
   private readonly list: FieldViolation[] = []
 
   add(field: string, description: string): void {
-    if (this.list.length < violationsMax) this.list.push({ field, description })
+    this.addViolation({ field, description })
+  }
+
+  addViolation(violation: FieldViolation): void {
+    if (this.list.length < violationsMax) this.list.push(violation)
   }
 
   get any(): boolean {

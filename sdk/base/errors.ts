@@ -21,6 +21,11 @@ export type TryAgain = 'yes' | 'no' | 'sameRequestId'
 export interface FieldViolation {
   readonly field: string
   readonly description: string
+  /**
+   * A stable code, if the violation has one. `QUEUE_NOT_FOUND` means that the field names a queue
+   * that does not exist. The error's `metadata.missing_queues` then lists those, with commas.
+   */
+  readonly reason?: string
 }
 
 export interface SchedulerErrorDetails {

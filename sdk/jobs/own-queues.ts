@@ -2,7 +2,7 @@
 // the web server of a new version often starts before the worker that declares its new queue. The
 // producer does not declare the whole application, since that would also change and remove things.
 
-import type { SchedulerError } from '../base/errors.ts'
+import { SchedulerError } from '../base/errors.ts'
 import type { Calls } from '../calls/calls.ts'
 import type { BatchResult } from '../calls/client-types.ts'
 import type { SchedulerClient } from '../client.ts'
@@ -75,11 +75,8 @@ export class OwnQueues {
   }
 
   #findMissing(error: unknown): string[] {
-    const { code, violations = [] } = (error ?? {}) as Partial<SchedulerError>
-    if (code !== 'INVALID_ARGUMENT') return []
-    return violations
-      .flatMap(({ description }) => /^there is no queue (\S+) in /.exec(description)?.[1] ?? [])
-      .filter((queue) => this.#owner.queueNames.includes(queue))
+    if (!(error instanceof SchedulerError)) return []
+    return listMissingQueues(error).filter((queue) => this.#owner.queueNames.includes(queue))
   }
 
   #create(queueId: string): Promise<unknown> {
@@ -96,4 +93,14 @@ export class OwnQueues {
     this.#creations.set(queueId, creation)
     return creation
   }
+}
+
+function listMissingQueues({ violations, metadata }: SchedulerError): string[] {
+  if (violations.some(({ reason }) => reason === 'QUEUE_NOT_FOUND')) {
+    return metadata['missing_queues']?.split(',') ?? []
+  }
+  // A server of 0.12.0 sends no reason, and names the queue only in its words.
+  return violations.flatMap(
+    ({ description }) => /^there is no queue (\S+) in /.exec(description)?.[1] ?? [],
+  )
 }

@@ -37,6 +37,7 @@ export interface FakeRefusal {
   readonly grpc: keyof typeof grpc.status
   readonly tryAgain: 'yes' | 'no' | 'sameRequestId'
   readonly message: string
+  readonly metadata?: Readonly<Record<string, string>>
   readonly details?: readonly StatusDetail[]
 }
 

@@ -218,9 +218,9 @@ async function forEachInCreationOrder(
 function toRequestViolations(error: SchedulerError, { kind, path }: GivenResource) {
   const at = `${kind.field}.`
   if (error.violations.length === 0) return [{ field: path, description: error.message }]
-  return error.violations.map(({ field, description }) => ({
+  return error.violations.map(({ field, ...rest }) => ({
     field: field.startsWith(at) ? `${path}.${field.slice(at.length)}` : `${path}.${field}`,
-    description,
+    ...rest,
   }))
 }
 

@@ -67,6 +67,11 @@ export function parseJobs(
     context.view.queue(namespace, id) !== undefined ||
     resources.some((one) => one.kind.field === 'queue' && one.id === id)
   let schemaBytesLeft: number = apiLimits.applicationSchemaBytesMax
+  const checkQueue = (field: string, queue: string): void => {
+    if (hasQueue(queue)) return
+    const description = `there is no queue ${queue}: add it to resources`
+    v.addViolation({ field, description, missingQueue: queue })
+  }
   const parsed = jobs.map((given, at) => {
     const { jobId } = given
     const path = `jobs[${at}].`
@@ -77,12 +82,9 @@ export function parseJobs(
     const content = { target: null, payload: Buffer.alloc(0), contentType: '' }
     const taskTemplate = { ...(given.taskTemplate ?? wholeMessage('TaskTemplate')), ...content }
     const queue = taskTemplate.queue || defaultQueue
-    if (!hasQueue(queue)) {
-      v.add(`${path}task_template.queue`, `there is no queue ${queue}: add it to resources`)
-    }
+    checkQueue(`${path}task_template.queue`, queue)
     for (const [position, { queue: named }] of taskTemplate.callbacks.entries()) {
-      const field = `${path}task_template.callbacks[${position}].queue`
-      if (named && !hasQueue(named)) v.add(field, `there is no queue ${named}: add it to resources`)
+      if (named) checkQueue(`${path}task_template.callbacks[${position}].queue`, named)
     }
     const problem = findSchemaProblem(given.inputSchema, schemaBytesLeft)
     if (problem !== undefined) {

@@ -11,10 +11,11 @@ import {
   status,
 } from '@grpc/grpc-js'
 import { type Clock, systemClock } from '#base/clock'
-import { errorTable, SchedulerError } from '#engine/kernel/errors'
+import { errorTable, type FieldViolation, SchedulerError } from '#engine/kernel/errors'
 import {
   apiLimits,
   encodeStatus,
+  namePatterns,
   type RichStatus,
   type StatusDetail,
   statusDetailsKey,
@@ -51,16 +52,31 @@ export function toRichStatus(error: unknown): RichStatus {
       type: 'ErrorInfo',
       reason: error.code,
       domain: errorDomain,
-      metadata: { ...error.metadata, try_again: error.tryAgain },
+      metadata: { ...error.metadata, ...listMissingQueues(error), try_again: error.tryAgain },
     },
   ]
   if (error.violations.length > 0) {
-    details.push({ type: 'BadRequest', fieldViolations: error.violations })
+    details.push({ type: 'BadRequest', fieldViolations: error.violations.map(toWireViolation) })
   }
   if (error.retryAfterMs > 0) {
     details.push({ type: 'RetryInfo', retryDelayMs: error.retryAfterMs })
   }
   return { code: errorTable[error.code].grpc, message: error.message, details }
+}
+
+function toWireViolation({ field, description, missingQueue }: FieldViolation) {
+  return { field, description, ...(missingQueue !== undefined && { reason: 'QUEUE_NOT_FOUND' }) }
+}
+
+/**
+ * Names the missing queues in the error's metadata, since google.rpc's violations have no place for
+ * data. An invalid name is left out: it cannot be created, and may be long or contain a comma.
+ */
+function listMissingQueues({ violations }: SchedulerError): { missing_queues?: string } {
+  const names = violations
+    .map(({ missingQueue = '' }) => missingQueue)
+    .filter((name) => namePatterns.queueId.test(name))
+  return names.length === 0 ? {} : { missing_queues: [...new Set(names)].join(',') }
 }
 
 function toServiceError(error: unknown): Partial<ServiceError> {

@@ -126,6 +126,10 @@ export const errorSchemas: Readonly<Record<string, Schema>> = {
   FieldViolation: {
     type: 'object',
     description: 'A wrong field of a request.',
-    properties: { field: text('Its path.'), description: text('What is wrong, and the fix.') },
+    properties: {
+      field: text('Its path.'),
+      description: text('What is wrong, and the fix.'),
+      reason: text('`QUEUE_NOT_FOUND` if the field names a queue that does not exist.'),
+    },
   },
 }

@@ -158,8 +158,9 @@ function buildFailedResult(scheduleId: string, cause: unknown, position: number)
   // Any other exception is a bug. Rethrow it so that the server logs it.
   if (!(cause instanceof SchedulerError)) throw cause
   const v = new Violations()
-  for (const { field, description } of cause.violations)
-    v.add(toBatchField(field, position), description)
+  for (const violation of cause.violations) {
+    v.addViolation({ ...violation, field: toBatchField(violation.field, position) })
+  }
   const { error } = failedItem(scheduleId, v.any ? v.toError() : cause)
   return { scheduleId, error, existing: false, schedule: null }
 }

@@ -140,7 +140,9 @@ export function checkReferences(context: ResourceContext, task: TaskReferences, 
     const remedy =
       'if it belongs to an application, declare that before its producers start; otherwise ' +
       'create it first, or let the namespace create queues on use'
-    v.add(`${path}queue`, `there is no queue ${queue} in namespace ${namespace}: ${remedy}`)
+    // Clients of 0.12.0 recognize this refusal by its first words, so those must not change.
+    const description = `there is no queue ${queue} in namespace ${namespace}: ${remedy}`
+    v.addViolation({ field: `${path}queue`, description, missingQueue: queue })
   } else if (found.message.state === 'QUEUE_STATE_DRAINING') {
     v.add(`${path}queue`, `queue ${queue} is being deleted and takes no tasks`)
   }
