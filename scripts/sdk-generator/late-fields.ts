@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type protobuf from 'protobufjs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 
-const fixtures = join(import.meta.dirname, '../../test-cluster/released')
+const fixtures = join(import.meta.dirname, '../../test-cluster/released/fixtures')
 /** The fields of this release are required unless exceptions.ts says otherwise. */
 const firstVersion = '0.9.0'
 
