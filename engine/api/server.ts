@@ -86,12 +86,8 @@ import { awaitedMethods } from './workers/awaited-service.ts'
 import { AdoptedQueues } from './workers/adopted-queues.ts'
 import { WorkerGateway } from './workers/gateway.ts'
 import { type GatewayAuditor, repairWarning } from './workers/gateway-auditor.ts'
-import {
-  createQuickWorkerList,
-  listAllWorkers,
-  workerListMethods,
-  workersHere,
-} from './workers/list-workers.ts'
+import { createQuickWorkerList, listAllWorkers, workerListMethods } from './workers/list-workers.ts'
+import { workersHere } from './workers/workers-here.ts'
 import { type PollCall, PollStream } from './workers/poll-stream.ts'
 import { workerMethods } from './workers/worker-service.ts'
 import { createVersionFinder } from './workers/worker-versions.ts'

@@ -249,7 +249,7 @@ When a task's retention ends, all its request ids are forgotten.
 |---|---|
 | events | {shard/event-log#eventsRetainedMs}, and {shard/event-log#eventsRetainedMax} per shard |
 | history | 8 d, with [bounds on its detail](../guides/dashboard.md#gaps) |
-| finished operations | {api/operations/operation-runner#keptMs} |
+| finished operations | {api/operations/operation-limits#keptMs} |
 | audit records | \`cluster.auditKeptDays\`, and {cluster/metadata/audit-log#keptMax} of them |
 | size of the audit log | {cluster/metadata/audit-log#keptBytesMax} |
 | log that a node keeps for continuous backup | {cluster/backup/archiver#nodeBytesMax} |

@@ -28,7 +28,7 @@ import type { ResourceContext } from '../request/context.ts'
 import { messageOf } from '../service/errors.ts'
 import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 import { shortenReason } from './backup-jobs.ts'
-import type { BackupDetails } from './backup-steps.ts'
+import type { BackupDetails } from '../operations/operation-details.ts'
 
 const roundIntervalMs = 500
 const writeTimeoutMs = 5_000

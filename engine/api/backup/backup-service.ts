@@ -29,7 +29,7 @@ import { notFound, paginate } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
-import type { BackupDetails } from './backup-steps.ts'
+import type { BackupDetails } from '../operations/operation-details.ts'
 
 /** The maximum number of backups that ListBackups reads at the same time. */
 const concurrentReadsMax = 16

@@ -24,11 +24,11 @@ import { partName, type PartSummary } from '#engine/cluster/backup/part-file'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { version } from '#engine/kernel/version'
-import type { Fingerprints } from '#engine/kernel/recovery-stamp'
 import { chunkBytesMax } from '#storage'
-import type { OperationStep } from '../operations/operation-runner.ts'
+import type { OperationStep } from '../operations/operation-page.ts'
 import { type ClusterStepContext, pollIntervalMs, progress } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
+import type { BackupDetails } from '../operations/operation-details.ts'
 
 /** How many times each node with a replica is asked to write a part before the backup fails. */
 const roundsMax = 4
@@ -47,23 +47,6 @@ interface Cursor {
   readonly parts: readonly PartSummary[]
   /** When the current part last grew, and to what size. */
   readonly grown?: { readonly bytes: number; readonly atMs: number }
-}
-
-/** The property names are a stored format. The optional ones need feature level 7. */
-export interface BackupDetails {
-  readonly location: string
-  readonly backupId: string
-  readonly bytesPerSecond: number
-  readonly createdMs: number
-  readonly verifies: boolean
-  readonly scheduleId?: string
-  readonly recipients?: readonly string[]
-  readonly keyFingerprints?: Fingerprints
-  /**
-   * Whether stand-ins use their own file names (BACKUP-12). Version 0.1.0 cannot restore a part
-   * with such a name.
-   */
-  readonly namesStandIns?: boolean
 }
 
 export interface BackupStepContext extends ClusterStepContext {

@@ -4,7 +4,7 @@
 
 import type { NodeId } from '#base/brand'
 import { drainOf } from '#engine/cluster/metadata/topology'
-import type { OperationStep } from '../operations/operation-runner.ts'
+import type { OperationStep } from '../operations/operation-page.ts'
 import { type ClusterStepContext, pollAgain, progress } from '../service/admin-operation.ts'
 
 export interface DrainContext extends Omit<ClusterStepContext, 'propose'> {

@@ -10,7 +10,7 @@ import { startAdminOperation } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
 import { type ApiNode, type ClusterContext, replicaUnfitError } from './api-node.ts'
 import { viewShard } from './cluster-view.ts'
-import type { ScrubDetails } from './scrub-step.ts'
+import type { ScrubDetails } from '../operations/operation-details.ts'
 
 export const maintenanceMethods: Methods<'ClusterService', ClusterContext> = {
   /** Compaction is idempotent, so the request id is not recorded. */

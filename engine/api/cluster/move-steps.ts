@@ -26,7 +26,7 @@ import {
   type Topology,
 } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
+import type { OperationStep, PageResult } from '../operations/operation-page.ts'
 import { type ClusterStepContext, pollAgain, progress } from '../service/admin-operation.ts'
 import { replicaUnfitError } from './api-node.ts'
 import { assertMayHold } from './machine-rule.ts'

@@ -13,7 +13,7 @@ import { startAdminOperation } from '../service/admin-operation.ts'
 import { describeDuration } from '../service/time-words.ts'
 import type { ClusterContext } from './api-node.ts'
 import { type ClusterView, viewCluster } from './cluster-view.ts'
-import type { RewindDetails } from './rewind-step.ts'
+import type { RewindDetails } from '../operations/operation-details.ts'
 
 export const rewindMethods: Methods<'ClusterService', ClusterContext> = {
   async RewindClocks(context, request, call) {

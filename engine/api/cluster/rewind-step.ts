@@ -15,18 +15,13 @@ import {
   splitKey,
   type TaskRecord,
 } from '#machine'
-import { type BulkPage, changeRecords, stepThroughShards } from '../operations/bulk-step.ts'
+import { changeRecords, stepThroughShards } from '../operations/bulk-step.ts'
+import type { BulkPage, OperationStep } from '../operations/operation-page.ts'
 import { addNote } from '../operations/operation-notes.ts'
-import type { OperationStep } from '../operations/operation-runner.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { buildWriteRequest } from '../request/shard-calls.ts'
 import type { ListAnswer, ListRequest } from '#engine/leader/shard-calls'
-
-export interface RewindDetails {
-  /** Each shard's id and its clock when the operation was accepted. */
-  readonly clocks: readonly (readonly [shard: number, clockMs: number])[]
-  readonly movesDelays: boolean
-}
+import type { RewindDetails } from '../operations/operation-details.ts'
 
 type RewindContext = Pick<ServiceContext, 'view'> & Parameters<typeof changeRecords>[0]
 

@@ -6,7 +6,7 @@ import test from 'node:test'
 import type { Clock } from '#base/clock'
 import { ScrubJobs, type ScrubState } from '#engine/cluster/scrub-jobs'
 import { FrozenClock, until } from '#engine/testing/solo-raft-group'
-import type { PageResult } from '../operations/operation-runner.ts'
+import type { PageResult } from '../operations/operation-page.ts'
 import { scrubStep } from './scrub-step.ts'
 
 /** A clock whose timers fire in the next turn of the event loop. */

@@ -2,18 +2,13 @@
 // only one is slowed down at a time.
 
 import { status } from '@grpc/grpc-js'
-import type { OperationStep } from '../operations/operation-runner.ts'
+import type { OperationStep } from '../operations/operation-page.ts'
 import { type ClusterStepContext, pollAgain, progress } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
+import type { ScrubDetails } from '../operations/operation-details.ts'
 
 /** After this many failed polls in a row a node is reported as not scrubbed. */
 const unansweredMax = 100
-
-export interface ScrubDetails {
-  readonly nodes: readonly number[]
-  /** The id by which the nodes recognise this scrub when they are polled. */
-  readonly job: string
-}
 
 export function scrubStep({
   clock,

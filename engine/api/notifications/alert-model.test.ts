@@ -7,7 +7,7 @@ import type { Notification } from '#engine/delivery/notifications/notification'
 import * as fc from '#fast-check'
 import { firstSeed } from '#seeds'
 import { NotificationFixture, startEndpoint } from '../testing/notification-fixture.ts'
-import { dispatchLimits } from './dispatcher.ts'
+import { dispatchLimits } from './dispatch-limits.ts'
 
 const flips = ['problem', 'outage', 'shard', 'swap', 'disable'] as const
 const step = fc.constantFrom(...flips, 'failover', 'evaluate', 'dispatch', 'round', 'round')

@@ -33,7 +33,7 @@ import {
 import { busyError } from '../service/errors.ts'
 import { checkChannel, completeChannel } from './channel-input.ts'
 import type { ChannelSender } from './channel-sender.ts'
-import { dispatchLimits } from './dispatcher.ts'
+import { dispatchLimits } from './dispatch-limits.ts'
 
 export interface ChannelContext extends SecretContext {
   readonly sender: ChannelSender

@@ -21,27 +21,7 @@ import { idOf, namespaceOf, siblingKey } from '#machine'
 import type { ChannelSender } from './channel-sender.ts'
 import { MessageWaits } from './message-waits.ts'
 import type { StateWriter, StateWriterOptions } from './state-writer.ts'
-
-export const dispatchLimits = {
-  /**
-   * The maximum number of messages in flight over all channels. A slow email stops counting after
-   * `sendTimeoutMs`.
-   */
-  sendsMax: 32,
-  /** The timeout of one attempt, from the DNS lookup to the response. */
-  sendTimeoutMs: 15_000,
-  /**
-   * The timeout of an email. It is long because relays delay their greeting and scan the message,
-   * and an email that timed out during the scan would arrive twice.
-   */
-  mailTimeoutMs: 300_000,
-  /** The wait after a channel's first failure; it doubles with each further one. */
-  backoffMsMin: 1_000,
-  /** The longest wait between two tries. */
-  backoffMsMax: 60_000,
-  /** The longest Retry-After that is honoured. */
-  retryAfterMsMax: 600_000,
-} as const
+import { dispatchLimits } from './dispatch-limits.ts'
 
 export interface DispatcherOptions extends StateWriterOptions {
   readonly writer: StateWriter

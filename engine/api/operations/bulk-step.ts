@@ -11,16 +11,7 @@ import type { ShardContext } from '../request/context.ts'
 import { toGroupError } from '../request/group-refusals.ts'
 import { deadlineOf, buildWriteRequest } from '../request/shard-calls.ts'
 import { addNote } from './operation-notes.ts'
-import type { OperationStep, PageOptions, PageResult } from './operation-runner.ts'
-
-/** The parameters and outcome counts of one page of records in one shard. */
-export interface BulkPage extends PageOptions {
-  readonly request: OperationRequest
-  readonly shard: RaftGroupId
-  readonly afterId: string
-  readonly deadlineMs: number
-  readonly tally: { -readonly [Name in keyof Omit<PageResult, 'cursor'>]: PageResult[Name] }
-}
+import type { OperationStep, PageResult, BulkPage, Listed } from './operation-page.ts'
 
 /**
  * Builds the command that changes a record, or returns undefined if it needs no change. A page may
@@ -49,15 +40,6 @@ export interface BulkKind<R> {
   readonly isDone?: ((record: R | undefined, listedVersion: number) => boolean) | undefined
 }
 
-export interface Listed<R> {
-  /** The selected records, in the order in which to change them. */
-  readonly records: readonly R[]
-  /** The number of further records that matched the filter but need no change. */
-  readonly skipped?: number
-  /** The id after which the next page starts, or undefined if the shard has no more records. */
-  readonly nextAfterId: string | undefined
-}
-
 interface Versioned {
   readonly key: string
   readonly version: number
@@ -65,7 +47,6 @@ interface Versioned {
 
 type KeyedCommand = Extract<Command, { readonly key: string }>
 
-export const unconditional = { expectedVersion: 0, requestHash: 0 } as const
 /** How long a shard remembers a deleted record, in case the page runs twice (OPERATION-2). */
 export const deletionMemory = { memoryMs: 60_000, creationMemoryMs: apiLimits.creationMemoryMs }
 

@@ -15,7 +15,9 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
-import { operationLimits, OperationRunner, type OperationStep } from './operation-runner.ts'
+import { OperationRunner } from './operation-runner.ts'
+import type { OperationStep } from './operation-page.ts'
+import { operationLimits } from './operation-limits.ts'
 
 const kind = 'OPERATION_KIND_CANCEL_TASKS' as const
 

@@ -12,16 +12,13 @@
 //   OPERATION-5. An operation that waits for room does not count against `underWayMax`.
 
 import { type Clock, pause } from '#base/clock'
-import type { TransferProgress } from '#base/transfer-progress'
 import {
   type BegunPage,
   decodeOperation,
   hasEnded,
   isEndedByRunner,
-  type OperationKind,
   type OperationMessage,
   type OperationRecord,
-  type OperationRequest,
 } from '#engine/catalog/operation-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { memoized } from '#engine/kernel/caches'
@@ -29,26 +26,12 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { operationTable } from '../request/operation-table.ts'
 import { toRichStatus } from '../request/status.ts'
-import { countAffected, mergeNotes, type OperationNotes } from './operation-notes.ts'
+import { countAffected, mergeNotes } from './operation-notes.ts'
 import { toTransferMessage } from './transfer-view.ts'
 import { Checkpoint, putOperation } from './checkpoint.ts'
-
-export const operationLimits = {
-  /** The maximum number of operations that run at the same time. The others wait. */
-  underWayMax: 4,
-  /** The maximum number of resources that one page reads or changes. */
-  pageMax: 200,
-  /** The minimum time between two periodic writes of an operation's progress. */
-  recordIntervalMs: 500,
-  /** A page has to end within this time. */
-  pageTimeoutMs: 10_000,
-  /** An operation fails after this many consecutive failed pages. Retryable errors do not count. */
-  pageFailuresMax: 20,
-  /** The maximum number of per-resource failures that an operation's record keeps. */
-  failuresKeptMax: 10,
-  /** An ended operation is retained this long. */
-  keptMs: 7 * 86_400_000,
-} as const
+import { operationLimits } from './operation-limits.ts'
+import type { PageResult, OperationSteps } from './operation-page.ts'
+import { markCancelled, waitingNote, withoutPageState } from './operation-ends.ts'
 
 /** The delay before a failed page is retried. */
 const failureDelayMs = 500
@@ -60,55 +43,6 @@ const paceStepMs = 250
  */
 const roomWaitMsMin = 50
 const roomWaitMsMax = 1_000
-/** This is appended to the description of an operation while it waits for room. */
-const waitingNote = '; it waits for earlier runs to end'
-
-export interface PageResult {
-  /** The position at which the next page starts, or undefined if this was the last page. */
-  readonly cursor: string | undefined
-  /** The number of resources that were changed, or that would be changed if this is a dry run. */
-  readonly succeeded: number
-  readonly unchanged: number
-  readonly failures: OperationMessage['failures']
-  readonly notes?: OperationNotes | undefined
-  /** The number of tasks whose payloads were searched. */
-  readonly scanned?: number
-  /** A new description of the operation, which may say what it is waiting for. */
-  readonly detail?: string
-  /** The bytes that a backup or a move has copied. They are shown until the next page. */
-  readonly transfer?: TransferProgress | undefined
-  /** True if the page stopped at its cursor because there is no room for more now. */
-  readonly waitsForRoom?: boolean
-  /** Replaces the request's details, so that later pages know what this one has found. */
-  readonly details?: OperationRequest['details']
-}
-
-export interface PageOptions {
-  /** The id that the page's cancels and deletes carry, so that they can be undone. */
-  readonly operationId?: string
-  /** If true, the step only counts the resources that it would change. */
-  readonly onlyCounts: boolean
-  /** The maximum number of resources to change. */
-  readonly limit: number
-  readonly timeoutMs: number
-  /** True if the previous page has found no room. */
-  readonly hasWaited?: boolean
-  /**
-   * The saved page of an interrupted attempt, which the step must finish and count (OPERATION-4).
-   */
-  readonly begun?: BegunPage | undefined
-  /** Saves the page's keys before the step changes them. Rejects if the step must not proceed. */
-  readonly begin?: (page: BegunPage) => Promise<void>
-}
-
-/** Processes one page of an operation. Rejects when the page has to be tried again. */
-export type OperationStep = (
-  request: OperationRequest,
-  cursor: string,
-  options: PageOptions,
-) => Promise<PageResult>
-
-export type OperationSteps = Readonly<Partial<Record<OperationKind, OperationStep>>>
 
 /**
  * When a runner took an operation up, and how far it had come. The rate is measured from there, so
@@ -434,24 +368,9 @@ function finishCounting(record: OperationRecord, nowMs: number): OperationRecord
   return { ...record, phase: 'change', cursor: '' }
 }
 
-/** Removes what is shown only until the next page. */
-function withoutPageState(operation: OperationMessage): OperationMessage {
-  const { transfer, ...rest } = operation
-  const kept = transfer === undefined ? operation : rest
-  return { ...kept, detail: operation.detail.replace(waitingNote, '') }
-}
-
 function markSucceeded(operation: OperationMessage, nowMs: number): OperationMessage {
   const endTime = toTimestamp(nowMs)
   return { ...operation, state: 'OPERATION_STATE_SUCCEEDED', endTime }
-}
-
-export function markCancelled(operation: OperationMessage, nowMs: number): OperationMessage {
-  return {
-    ...withoutPageState(operation),
-    state: 'OPERATION_STATE_CANCELLED',
-    endTime: toTimestamp(nowMs),
-  }
 }
 
 function markFailed(operation: OperationMessage, error: unknown, nowMs: number): OperationMessage {

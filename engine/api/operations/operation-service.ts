@@ -34,7 +34,8 @@ import {
 } from '../request/resource-calls.ts'
 import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { markCancelled, operationLimits } from './operation-runner.ts'
+import { markCancelled } from './operation-ends.ts'
+import { operationLimits } from './operation-limits.ts'
 
 type BulkOptions = MessageOutputs['BulkOptions'] | null
 

@@ -4,7 +4,7 @@
 import { pause } from '#base/clock'
 import { buildQueueRemoval } from '#engine/catalog/queue-record'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { OperationStep } from '../operations/operation-runner.ts'
+import type { OperationStep } from '../operations/operation-page.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { progress } from '../service/admin-operation.ts'
 import { tryChange } from '../service/leader-job.ts'

@@ -155,3 +155,6 @@ export function computeRequestHash(
   if (requestId === '') return random(1, 2 ** 48)
   return content * requestSpan + (hash53(`by ${kind} ${requestId}`) % requestSpan || 1)
 }
+
+/** The fields of a command that applies to any version of its record, and has no request id. */
+export const unconditional = { expectedVersion: 0, requestHash: 0 } as const

@@ -13,14 +13,13 @@ import {
   deletionMemory,
   isDeleted,
   reasonOf,
-  unconditional,
 } from '../operations/bulk-step.ts'
-import type { OperationStep, OperationSteps } from '../operations/operation-runner.ts'
+import { unconditional, assertFeatureEnabled } from '../request/shard-calls.ts'
+import type { OperationStep, OperationSteps } from '../operations/operation-page.ts'
 import { checkBulk, type NewOperation, startOperation } from '../operations/operation-service.ts'
 import { describeSelection } from '../operations/selection.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
-import { assertFeatureEnabled } from '../request/shard-calls.ts'
 import { checkPauseEnd } from './schedule-actions.ts'
 import type { ScheduleContext, TimesContext } from './schedule-calls.ts'
 import { compileScheduleFilter } from './schedule-filter.ts'

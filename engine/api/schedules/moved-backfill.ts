@@ -13,7 +13,7 @@ import {
   type TaskRecord,
   wasPassedOver,
 } from '#machine'
-import { operationLimits } from '../operations/operation-runner.ts'
+import { operationLimits } from '../operations/operation-limits.ts'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import { type Located, readShard } from '../request/shard-calls.ts'
 

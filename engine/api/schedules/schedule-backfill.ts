@@ -21,12 +21,8 @@ import {
 import { apiLimits } from '#proto'
 import { buildFailure } from '../operations/bulk-step.ts'
 import { addNote } from '../operations/operation-notes.ts'
-import {
-  operationLimits,
-  type OperationStep,
-  type PageOptions,
-  type PageResult,
-} from '../operations/operation-runner.ts'
+import type { OperationStep, PageOptions, PageResult } from '../operations/operation-page.ts'
+import { operationLimits } from '../operations/operation-limits.ts'
 import { startOperation } from '../operations/operation-service.ts'
 import type { ShardContext } from '../request/context.ts'
 import { assertDiskHasRoom } from '../request/disk-admission.ts'

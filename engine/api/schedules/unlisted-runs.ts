@@ -4,9 +4,8 @@
 
 import type { ListAnswer } from '#engine/leader/shard-calls'
 import { idOf, lifeOf, namespaceOf, type ScheduleRecord } from '#machine'
-import { unconditional } from '../operations/bulk-step.ts'
+import { unconditional, locate, buildWriteRequest } from '../request/shard-calls.ts'
 import type { ShardContext } from '../request/context.ts'
-import { locate, buildWriteRequest } from '../request/shard-calls.ts'
 import { buildCopyPrefix } from '../tasks/input/rerun-copy.ts'
 import { buildCancelCommand } from '../tasks/calls/task-calls.ts'
 

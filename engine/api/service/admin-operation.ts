@@ -7,7 +7,7 @@ import type { MetadataCommand, MetadataOutcome } from '#engine/cluster/metadata/
 import type { Topology } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
 import type { Output } from '#engine/kernel/wire-types'
-import type { PageResult } from '../operations/operation-runner.ts'
+import type { PageResult } from '../operations/operation-page.ts'
 import { type NewOperation, startOperation } from '../operations/operation-service.ts'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 

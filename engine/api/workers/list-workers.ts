@@ -12,8 +12,7 @@ import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { paginateMessages } from '../request/resource-calls.ts'
 import { checkNamespaceOrAll } from '../service/checks.ts'
-import type { WorkerInfo } from './connected-worker.ts'
-import type { WorkerGateway } from './gateway.ts'
+import type { WorkerInfo } from './worker-info.ts'
 
 /** A worker's status. It is sent between nodes, so its properties must not be renamed. */
 export interface ListedWorker
@@ -28,27 +27,6 @@ export interface ListedWorker
   readonly polls?: boolean
   /** The further queues in which it runs its jobs (JOB-6). Nodes before 0.8.0 omit this. */
   readonly adoptedQueues?: readonly string[]
-}
-
-export function workersHere({
-  workers,
-  pollers,
-  options: { nodeId, adopted },
-}: WorkerGateway): ListedWorker[] {
-  const connected = [...workers.values()].map((worker) => {
-    const { info, credits, leases, lastMessageWallMs, isDraining, overdueCount } = worker
-    const { namespace, workerId, queues, handlers, capacity, labels } = info
-    const { clientVersion, address, connectedAtMs } = info
-    const listed = { namespace, workerId, queues, handlers, capacity, labels, clientVersion }
-    const state = { inFlightCount: leases.size, seenAtMs: lastMessageWallMs, draining: isDraining }
-    return { ...listed, ...state, address, connectedAtMs, credits, overdueCount, nodeId }
-  })
-  const unknown = { capacity: 0, credits: 0, clientVersion: '', draining: false }
-  const polling = pollers.list().map((poller) => ({ ...unknown, ...poller, polls: true, nodeId }))
-  return [...connected, ...polling].map((worker) => {
-    const adoptedQueues = adopted?.listInterests(worker).map(({ queue }) => queue) ?? []
-    return adoptedQueues.length === 0 ? worker : { ...worker, adoptedQueues }
-  })
 }
 
 export async function listAllWorkers(

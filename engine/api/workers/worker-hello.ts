@@ -10,7 +10,7 @@ import { checkLabels } from '../request/label-input.ts'
 import { checkNamespace, checkSpan } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { checkResourceId } from '../service/checks.ts'
-import type { WorkerInfo } from './connected-worker.ts'
+import type { WorkerInfo } from './worker-info.ts'
 
 export type WireHello = NonNullable<MessageOutputs['PollTasksRequest']['hello']>
 

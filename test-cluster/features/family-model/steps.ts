@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { defined } from '#base/assert'
-import { unconditional } from '#engine/api/operations/bulk-step'
+import { unconditional } from '#engine/api/request/shard-calls'
 import { anyDefinition } from '#engine/machine/testing/plain-definition'
 import { type AttemptResult, type NewChild, plainDefinition, type TaskDefinition } from '#machine'
 import { type Comparison, foreverMs, sessionId } from './comparison.ts'

@@ -11,7 +11,8 @@ import {
   stateAt,
   type TaskRecord,
 } from '#machine'
-import type { BulkKind, BulkPage, Listed } from '#engine/api/operations/bulk-step'
+import type { BulkKind } from '#engine/api/operations/bulk-step'
+import type { BulkPage, Listed } from '#engine/api/operations/operation-page'
 import type { ShardContext } from '#engine/api/request/context'
 import { locate } from '#engine/api/request/shard-calls'
 

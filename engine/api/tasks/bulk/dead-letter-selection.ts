@@ -3,7 +3,7 @@
 
 import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
 import { hasReceivedSignals, isKnownDone, type TaskRecord } from '#machine'
-import type { BulkPage, Listed } from '#engine/api/operations/bulk-step'
+import type { BulkPage, Listed } from '#engine/api/operations/operation-page'
 import { addNote, type NoteCode } from '#engine/api/operations/operation-notes'
 import type { ShardContext } from '#engine/api/request/context'
 import { isFirstPass } from '../groups/family-order.ts'

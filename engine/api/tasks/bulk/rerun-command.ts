@@ -14,7 +14,7 @@ import {
   type RetryTask,
   type TaskRecord,
 } from '#machine'
-import { operationLimits } from '#engine/api/operations/operation-runner'
+import { operationLimits } from '#engine/api/operations/operation-limits'
 import type { CallContext, ServiceContext } from '#engine/api/request/context'
 import {
   changesPolicy,

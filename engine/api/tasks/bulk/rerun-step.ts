@@ -9,14 +9,9 @@ import type { BegunPage } from '#engine/catalog/operation-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
 import { hasReceivedSignals, type RefusalCode, type TaskRecord } from '#machine'
-import {
-  buildFailure,
-  type BulkPage,
-  type Listed,
-  stepThroughShards,
-} from '#engine/api/operations/bulk-step'
+import { buildFailure, stepThroughShards } from '#engine/api/operations/bulk-step'
+import type { BulkPage, Listed, OperationStep } from '#engine/api/operations/operation-page'
 import { addNote } from '#engine/api/operations/operation-notes'
-import type { OperationStep } from '#engine/api/operations/operation-runner'
 import type { ServiceContext } from '#engine/api/request/context'
 import { toGroupError } from '#engine/api/request/group-refusals'
 import { buildWriteRequest } from '#engine/api/request/shard-calls'

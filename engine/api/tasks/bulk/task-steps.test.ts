@@ -9,7 +9,7 @@ import type { OperationKind, OperationRequest } from '#engine/catalog/operation-
 import { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { apiLimits } from '#proto'
-import type { OperationSteps, PageResult } from '#engine/api/operations/operation-runner'
+import type { OperationSteps, PageResult } from '#engine/api/operations/operation-page'
 import { ScheduleFixture } from '#engine/api/testing/schedule-fixture'
 import { taskSteps } from './task-steps.ts'
 

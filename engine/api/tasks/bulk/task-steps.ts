@@ -8,18 +8,21 @@ import { isBlocked, isKnownDone, type TaskRecord, isSuspended } from '#machine'
 import { type MessageOutputs, snakeCase } from '#proto'
 import {
   type BulkKind,
-  type BulkPage,
   bulkStep,
   changeRecords,
   type CommandFor,
   deletionMemory,
   buildFailure,
   isDeleted,
-  type Listed,
   reasonOf,
-  unconditional,
 } from '#engine/api/operations/bulk-step'
-import type { OperationStep, OperationSteps } from '#engine/api/operations/operation-runner'
+import { unconditional, assertFeatureEnabled } from '#engine/api/request/shard-calls'
+import type {
+  BulkPage,
+  Listed,
+  OperationStep,
+  OperationSteps,
+} from '#engine/api/operations/operation-page'
 import {
   checkBulk,
   findOperationByRequestId,
@@ -30,7 +33,6 @@ import { describeSelection } from '#engine/api/operations/selection'
 import type { CallContext, ServiceContext, ShardContext } from '#engine/api/request/context'
 import { checkLabels } from '#engine/api/request/label-input'
 import type { Methods, RequestOf } from '#engine/api/request/methods'
-import { assertFeatureEnabled } from '#engine/api/request/shard-calls'
 import { type BulkEdit, labelEdit, policyEdit } from './bulk-edits.ts'
 import { type Preview, noteSnoozed, previewCancels, previewDeletions } from './bulk-previews.ts'
 import {

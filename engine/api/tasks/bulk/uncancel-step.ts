@@ -11,12 +11,8 @@ import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import { idOf, type Outcome, type TaskRecord } from '#machine'
 import { buildFailure } from '#engine/api/operations/bulk-step'
-import {
-  operationLimits,
-  type OperationStep,
-  type PageOptions,
-  type PageResult,
-} from '#engine/api/operations/operation-runner'
+import type { OperationStep, PageOptions, PageResult } from '#engine/api/operations/operation-page'
+import { operationLimits } from '#engine/api/operations/operation-limits'
 import type { ServiceContext } from '#engine/api/request/context'
 import { toGroupError } from '#engine/api/request/group-refusals'
 import { buildWriteRequest, deadlineOf } from '#engine/api/request/shard-calls'

@@ -9,7 +9,7 @@
 // families are handled in the first pass, and never cause another.
 
 import { idOf, stageOf, type TaskRecord } from '#machine'
-import type { Listed } from '#engine/api/operations/bulk-step'
+import type { Listed } from '#engine/api/operations/operation-page'
 
 /** Returns the pass in which a task is changed. Passes ascend from 0, and may have gaps. */
 export type FamilyOrder = (task: TaskRecord) => number

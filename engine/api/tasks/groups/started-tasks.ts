@@ -5,7 +5,7 @@ import { hash } from 'node:crypto'
 import type { RaftGroupId } from '#base/brand'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { groupBarrierOf, type Stage, sumTally, type TaskRecord } from '#machine'
-import { operationLimits } from '#engine/api/operations/operation-runner'
+import { operationLimits } from '#engine/api/operations/operation-limits'
 import type { CallContext, ShardContext } from '#engine/api/request/context'
 import { readAwaited } from './awaited-tasks.ts'
 

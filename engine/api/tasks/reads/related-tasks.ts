@@ -15,9 +15,9 @@ import {
   type Superseder,
   type TaskRecord,
 } from '#machine'
-import type { BulkPage } from '#engine/api/operations/bulk-step'
+import type { BulkPage } from '#engine/api/operations/operation-page'
 import type { NoteCode } from '#engine/api/operations/operation-notes'
-import { operationLimits } from '#engine/api/operations/operation-runner'
+import { operationLimits } from '#engine/api/operations/operation-limits'
 import type { CallContext, ServiceContext, ShardContext } from '#engine/api/request/context'
 import { deadlineOf } from '#engine/api/request/shard-calls'
 import { hashContent, readStartedWork, type StartedWork } from '../groups/started-tasks.ts'
