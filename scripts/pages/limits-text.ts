@@ -113,11 +113,11 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | lease on a stream | {workerLeaseMsMin} to {workerLeaseMsMax} | {workerLeaseMsDefault} |
 | lease of a poll | {leaseTasksTtlMsMin} to {leaseTasksTtlMsMax} | {leaseTasksTtlMsDefault} |
 | one poll (\`LeaseTasks\`) | {leaseTasksMax} tasks, {leaseTasksWaitMsMax} of waiting | |
-| snooze | {api/workers/worker-reports#snoozeMsMin} to {api/workers/worker-reports#snoozeMsMax} | |
+| snooze | {gateway/worker-reports#snoozeMsMin} to {gateway/worker-reports#snoozeMsMax} | |
 | result (truncated) | {responseBytesMax} | |
 | error message (truncated) | {machine/limits#errorCharsMax} | |
-| stack trace (truncated) | {api/workers/worker-reports#stackBytesMax} | |
-| progress (truncated) | {api/workers/worker-progress#progressBytesMax} | |
+| stack trace (truncated) | {gateway/worker-reports#stackBytesMax} | |
+| progress (truncated) | {gateway/worker-progress#progressBytesMax} | |
 | lines of an attempt's log (the last are kept) | {machine/limits#logLinesMax} | |
 | characters of that log | {machine/limits#logCharsMax} | |
 | characters kept of it once a later attempt has ended | {machine/limits#olderLogCharsMax} | |

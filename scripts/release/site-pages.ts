@@ -13,7 +13,7 @@ export const renamedPages: Readonly<Record<string, string>> = {
   'CHANGELOG.md': 'changelog.md',
   'ARCHITECTURE.md': 'internals/architecture.md',
   'engine/dispatch/README.md': 'internals/dispatch-tours.md',
-  'engine/api/workers/README.md': 'internals/gateway.md',
+  'engine/gateway/README.md': 'internals/gateway.md',
   'CONTRIBUTING.md': 'internals/contributing.md',
   'SECURITY.md': 'internals/security-policy.md',
   'STYLE.md': 'internals/style.md',

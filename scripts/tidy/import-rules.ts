@@ -28,6 +28,10 @@ export const engineLayers: readonly string[] = [
   'engine/leader/',
   'engine/cluster/',
   'engine/api/',
+  'engine/gateway/',
+  'engine/operations/',
+  'engine/background/',
+  'engine/server/',
   'engine/node/',
 ]
 

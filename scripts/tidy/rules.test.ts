@@ -85,7 +85,7 @@ describe('the import table', () => {
     ],
     ['engine/shard/codec/a.ts', "import { x } from '../errors.ts'\nimport { y } from '#machine'"],
     ['engine/a.ts', "import pino from 'pino'\nimport fs from 'node:fs'"],
-    ['engine/api/tasks/bulk/a.ts', "import { x } from '#engine/api/request/b'"],
+    ['engine/operations/tasks/a.ts', "import { x } from '#engine/api/request/b'"],
     ['engine/leader/a.ts', "import { x } from '#engine/shard/b'"],
     ['engine/shard/testing/a.ts', "import { x } from '#engine/api/b'"],
     ['sdk/a.ts', "import { x } from '../proto/index.ts'"],

@@ -4,7 +4,7 @@
 
 import { systemClock } from '#base/clock'
 import type { Handler } from '#engine/api/request/methods'
-import type { WorkerGateway } from '#engine/api/workers/gateway'
+import type { WorkerGateway } from '#engine/gateway/gateway'
 import { SchedulerError } from '#engine/kernel/errors'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { WorkAnnouncer } from '#engine/dispatch/workers/work-announcer'

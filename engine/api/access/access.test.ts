@@ -20,7 +20,7 @@ import {
 } from '#proto'
 import type { Proof } from '../request/context.ts'
 import type { Handler } from '../request/methods.ts'
-import { serviceNames } from '../server.ts'
+import { serviceNames } from '#engine/server/server'
 import { decodeKey, planGrantRemovals } from './access-records.ts'
 import { accessHandlers } from './access-service.ts'
 import { Callers } from './callers.ts'

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { wholeMessage } from '#proto'
 import type { ResponseOf } from '../request/methods.ts'
-import { resourceHandlers } from '../resource-handlers.ts'
+import { resourceHandlers } from '#engine/server/resource-handlers'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 async function openShop(t: TestContext, more: object = {}) {

@@ -9,7 +9,7 @@ import { pacerOf, workCosts } from '#engine/leader/forecast/pacer'
 import { createTicker } from '#engine/testing/job-ticker'
 import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { ForecastWatch, type ForecastWatchOptions } from './forecast-watch.ts'
+import { ForecastWatch, type ForecastWatchOptions } from '#engine/background/forecast-watch'
 
 type Forecast = MessageOutputs['Forecast']
 

@@ -8,7 +8,7 @@ import { Validator } from '@seriousme/openapi-schema-validator'
 import * as fc from '#fast-check'
 import { fromJson, fromQuery, internalRoot, type JsonValue, type MessageName, toJson } from '#proto'
 import { messageArbitrary } from '#proto/random-messages'
-import { serviceNames } from '../server.ts'
+import { serviceNames } from '#engine/server/server'
 import {
   parseRefName,
   type OpenApi,

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ServiceDefinition } from '@grpc/grpc-js'
 import { serviceDefinition } from '#proto'
-import { serviceNames } from '../server.ts'
+import { serviceNames } from '#engine/server/server'
 import { Routes } from './routes.ts'
 
 const routes = new Routes(serviceNames)

@@ -23,15 +23,15 @@ import { restartSoloShard, type SoloShard, startSoloShard } from '#engine/testin
 import type { AttemptResult, Command, Outcome } from '#machine'
 import { apiCodec, type MessageName } from '#proto'
 import { CalendarChanges, type CalendarChangesOptions } from '../calendars/calendar-changes.ts'
-import { operationSteps } from '../operation-steps.ts'
-import { OperationRunner } from '../operations/operation-runner.ts'
+import { operationSteps } from '#engine/operations/operation-steps'
+import { OperationRunner } from '#engine/operations/runner/operation-runner'
 import { operationMethods } from '../operations/operation-service.ts'
-import { QueueWatch } from '../queues/queue-watch.ts'
-import { Trimmer } from '../queues/trimmer.ts'
+import { QueueWatch } from '#engine/background/queue-watch'
+import { Trimmer } from '#engine/background/trimmer'
 import type { CallContext } from '../request/context.ts'
 import { type Handler, serve } from '../request/methods.ts'
-import { resourceHandlers, type ResourceServicesContext } from '../resource-handlers.ts'
-import { taskService } from '../tasks/task-handlers.ts'
+import { resourceHandlers, type ResourceServicesContext } from '#engine/server/resource-handlers'
+import { taskService } from '#engine/server/task-handlers'
 
 const random = createPrng(1).range
 

@@ -11,7 +11,7 @@ import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { Router } from '#engine/cluster/router'
 import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { apiCodec, type MessageName } from '#proto'
-import { taskService } from '../tasks/task-handlers.ts'
+import { taskService } from '#engine/server/task-handlers'
 
 export interface TaskFixture {
   readonly shard: SoloShard

@@ -1,5 +1,5 @@
 // Writes backup parts (the snapshot file of one Raft group) from this node's replicas. The backup's
-// coordinator (api/backup/backup-steps.ts) assigns each part to a node, and polls for its progress
+// coordinator (operations/cluster/backup-steps.ts) assigns each part to a node, and polls for its progress
 // by repeating the request.
 //   BACKUP-4. A part holds everything acknowledged before it was requested: the replica waits for a
 //       read index before the snapshot, so a follower may write it too.

@@ -1,4 +1,4 @@
-// The requests and responses between a worker gateway (api/workers/), which is the node that pull
+// The requests and responses between a worker gateway (engine/gateway/), which is the node that pull
 // workers connect to, and a shard's leader (worker-matcher.ts). A gateway awaits work, leases it,
 // and "touches" it to renew sessions and report progress or results. Property names are a wire
 // format, and old-peers/README.md lists the fields that a peer may not know.

@@ -9,7 +9,7 @@ import {
   buildFailureReport,
   buildNotStartedReport,
   buildSnoozeReport,
-} from '#engine/api/workers/worker-reports'
+} from '#engine/gateway/worker-reports'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { Violations } from '#engine/kernel/violations'
 import { attemptToWire, leaseToWire } from '#engine/shard/task-output'

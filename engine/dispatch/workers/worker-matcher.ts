@@ -1,5 +1,5 @@
 // Matches a shard's due tasks with pull workers, on the shard's leader. Workers connect to a
-// gateway on any node (api/workers/). Gateways long-poll for work (`await`), lease it (`lease`),
+// gateway on any node (engine/gateway/). Gateways long-poll for work (`await`), lease it (`lease`),
 // and send renewals, progress and results (`touch`). Leases and touches wait here for the leader
 // scheduler's next log entry. Nothing in this file is durable: a new leader starts empty.
 //   LEADER-6. A gateway sees a task only after its grant is committed and applied here (LEADER-2).

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { buildSuccessReport } from '#engine/api/workers/worker-reports'
+import { buildSuccessReport } from '#engine/gateway/worker-reports'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command, Outcome } from '#machine'

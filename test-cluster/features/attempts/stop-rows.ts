@@ -2,7 +2,7 @@
 // deployment.
 
 import assert from 'node:assert/strict'
-import { sessionLifeMs } from '#engine/api/workers/session-life'
+import { sessionLifeMs } from '#engine/gateway/session-life'
 import type { OverlapPolicy } from '#sdk'
 import { waitMsMax } from '#test-cluster/interfaces/conformance/event-log'
 import { eventually } from '#test-cluster/rig/cluster-fixture'

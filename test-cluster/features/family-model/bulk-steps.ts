@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { defined } from '#base/assert'
-import type { CommandFor } from '#engine/api/operations/bulk-step'
+import type { CommandFor } from '#engine/operations/runner/bulk-step'
 import {
   type FamilyOrder,
   listInOrder,
@@ -16,7 +16,7 @@ import {
   deleteCommand,
   redriveCommand,
   runCommand,
-} from '#engine/api/tasks/bulk/task-steps'
+} from '#engine/operations/tasks/task-steps'
 import type { OperationRequest } from '#engine/catalog/operation-record'
 import type { Command, TaskRecord } from '#machine'
 import type { Comparison } from './comparison.ts'

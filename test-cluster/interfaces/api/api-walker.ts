@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { Client, credentials, Metadata } from '@grpc/grpc-js'
-import { serviceNames } from '#engine/api/server'
+import { serviceNames } from '#engine/server/server'
 import { serviceDefinition } from '#proto'
 import {
   type MethodName,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { pause, systemClock } from '#base/clock'
-import { sessionLifeMs } from '#engine/api/workers/session-life'
+import { sessionLifeMs } from '#engine/gateway/session-life'
 import { overloaded } from '#engine/kernel/errors'
 import { invalid } from '#engine/kernel/violations'
 import type { TaskInput } from '#sdk'

@@ -52,7 +52,7 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
       'engine/machine/**/!(replicas).test.ts',
       'engine/machine/replicas.test.ts',
       'engine/shard/*.test.ts',
-      'engine/{leader,api}/**/*.test.ts',
+      'engine/{leader,api,gateway,operations}/**/*.test.ts',
     ],
   },
 ]
@@ -64,7 +64,8 @@ const later: readonly string[] = [
   'engine/shard/*.test.ts',
   'engine/dispatch/**/*.test.ts',
   'engine/leader/**/*.test.ts',
-  'engine/{node,shard,api,delivery,catalog,cluster}/**/*.test.ts',
+  'engine/{node,shard,delivery,catalog,cluster}/**/*.test.ts',
+  'engine/{api,gateway,operations,background,server}/**/*.test.ts',
   'bench/counting/*.test.ts',
 ]
 
