@@ -6,12 +6,11 @@ import { test } from 'node:test'
 import { backupSchema } from '#engine/kernel/backup-config'
 import { listBackupFileWarnings, listRecipientWarnings } from './backup-warnings.ts'
 
-test('hardware-only keys and a mix of classic and post-quantum keys cause warnings', () => {
+test('hardware-only keys cause a warning', () => {
   const of = (...encryptTo: string[]): string =>
     listRecipientWarnings({ ...backupSchema.parse({}), encryptTo }).join()
   assert.equal(of() + of('age1xy', 'age1tag1xy') + of('age1pq1xy', 'age1tagpq1xy'), '')
   assert.match(of('age1tag1xy'), /only hardware keys/)
-  assert.match(of('age1pq1xy', 'age1xy'), /mixes post-quantum/)
 })
 
 test('a missing backup location or secret causes a warning', () => {

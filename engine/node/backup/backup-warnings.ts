@@ -5,22 +5,13 @@ import { accessSync, constants, statSync } from 'node:fs'
 import { type BackupConfig, parseBucketLocation } from '#engine/kernel/backup-config'
 
 export function listRecipientWarnings({ encryptTo }: BackupConfig): string[] {
-  const warnings: string[] = []
-  // An age key is Bech32. Its type is the prefix before the last "1", a character that the rest of
-  // the key never contains.
-  const types = encryptTo.map((key) => key.slice(0, key.lastIndexOf('1')).toLowerCase())
-  if (types.length > 0 && types.every((type) => type.startsWith('age1tag'))) {
-    warnings.push(
-      'backup.encryptTo has only hardware keys, and "backup restore" can not open such backups: ' +
-        'add a key of age-keygen',
-    )
-  }
-  if (new Set(types.map((type) => type.endsWith('pq'))).size > 1) {
-    warnings.push(
-      'backup.encryptTo mixes post-quantum keys with others, so they protect nothing: use one kind',
-    )
-  }
-  return warnings
+  const isHardwareOnly =
+    encryptTo.length > 0 && encryptTo.every((key) => /^age1tag(pq)?1/.test(key))
+  if (!isHardwareOnly) return []
+  return [
+    'backup.encryptTo has only hardware keys, and "backup restore" can not open such backups: ' +
+      'add a key of age-keygen',
+  ]
 }
 
 /**
