@@ -21,8 +21,7 @@ test('bin/* generate without dev dependencies, and again only after a change', a
   for (const path of fs.globSync(needed, { cwd: source })) {
     fs.cpSync(join(source, path), join(root, path), { recursive: true })
   }
-  fs.mkdirSync(join(root, 'node_modules/.bin'), { recursive: true })
-  fs.symlinkSync(process.execPath, join(root, 'node_modules/.bin/node'))
+  fs.mkdirSync(join(root, 'node_modules'))
   for (const path of ['@grpc', 'grpc-health-check', 'protobufjs'].map(
     (name) => `node_modules/${name}`,
   )) {

@@ -9,6 +9,7 @@ import { commonJsFolder, type Entries, entryFields } from './npm-exports.ts'
 import { copy, dist, readJson, version, write } from './package-files.ts'
 import { manifestLinks, readPublicReadme } from './public-url.ts'
 import { reachedModules } from './reachable.ts'
+import { type Command, commands, writeStartFile } from './start-file.ts'
 import { root } from './steps.ts'
 
 type Imports = Readonly<Record<string, string>>
@@ -51,7 +52,7 @@ interface Manifest {
   readonly name: string
   readonly version: string
   readonly exports: Entries
-  readonly bin?: Entries
+  readonly bin?: Readonly<Partial<Record<Command, string>>>
   readonly dependencies?: object
   readonly peerDependencies?: object
 }
@@ -65,10 +66,13 @@ const fromDist = (file: string): string => file.replace(/^(\.\/)?dist\//, '')
 export const listLibraryExports = (library: Library): string[] =>
   Object.values(readLibraryManifest(library).exports).map(fromDist)
 
-/** Lists a library's exported modules and its executables, as paths in dist/. */
+const listCommands = (library: Library): Command[] =>
+  Object.keys(readLibraryManifest(library).bin ?? {}) as Command[]
+
+/** Lists a library's exported modules and those that its commands start, as paths in dist/. */
 export const listEntryPoints = (library: Library): string[] => [
   ...listLibraryExports(library),
-  ...Object.values(readLibraryManifest(library).bin ?? {}).map(fromDist),
+  ...listCommands(library).map((name) => commands[name]),
 ]
 
 /**
@@ -114,6 +118,7 @@ export function writeLibrary(library: Library, ownImports: Imports): string {
     if (library.data === undefined) embedSchema(to, type === 'commonjs')
     writeJson(join(to, 'package.json'), { type, version, imports })
   }
+  for (const name of listCommands(library)) writeStartFile(join(home, 'dist'), name)
   const manifest = readLibraryManifest(library)
   writeJson(join(home, 'package.json'), {
     ...manifest,

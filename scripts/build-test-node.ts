@@ -1,5 +1,5 @@
 // Bundles the in-memory node of `@schedd/testing` and the packages that it uses into one file. As
-// ordinary dependencies, those packages would install native modules, and some refuse Node 20.
+// ordinary dependencies, those packages would install native modules.
 // build-libraries.ts builds the rest of the package.
 
 import { globSync, readFileSync } from 'node:fs'
@@ -25,7 +25,7 @@ export async function writeTestNode(): Promise<string> {
     bundle: true,
     format: 'cjs',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     write: false,
     metafile: true,
     logLevel: 'error',

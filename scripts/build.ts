@@ -1,5 +1,6 @@
 // `npm run build` writes dist/: the server and CLI as plain JavaScript, and each library as a
-// separate npm package. package.ts turns the result into installable archives.
+// separate npm package. package.ts turns the result into installable archives. npm also runs this
+// file, as the script `prepare`, when it installs schedd from a git URL.
 
 import { execFileSync } from 'node:child_process'
 import {
@@ -25,9 +26,9 @@ import {
 } from './build-libraries.ts'
 import { smokeSteps } from './build-smoke.ts'
 import { writeTestNode } from './build-test-node.ts'
-import { dist, write } from './package-files.ts'
+import { dist } from './package-files.ts'
 import { unreachedModules } from './reachable.ts'
-import { commands, startFile } from './start-file.ts'
+import { commandNames, writeStartFile } from './start-file.ts'
 import { commandStep, root, runSteps, formatSeconds, type Step } from './steps.ts'
 import { isTestSupport } from './tidy/tree.ts'
 
@@ -160,15 +161,14 @@ function writePackage(): string {
     license,
     type,
     engines,
-    bin: Object.fromEntries(commands.map((command) => [command, `bin/${command}.js`])),
+    bin: Object.fromEntries(commandNames.map((command) => [command, `bin/${command}.js`])),
     imports: compiledImports(),
     // esbuild is not needed at run time, because the dashboard is already bundled.
     dependencies: { ...dependencies, esbuild: undefined },
   }
   writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   cpSync(join(root, 'LICENSE'), join(dist, 'LICENSE'))
-  for (const command of commands)
-    write(join(dist, 'bin', `${command}.js`), startFile(command), 0o755)
+  for (const command of commandNames) writeStartFile(dist, command)
   return `${Object.keys(manifest.imports).length} subpath imports`
 }
 
@@ -176,14 +176,10 @@ function readJson(path: string): unknown {
   return JSON.parse(readFileSync(join(root, path), 'utf8'))
 }
 
-/** Runs the steps, and returns the exit code. */
-export async function build(steps: readonly Step[]): Promise<number> {
+if (import.meta.main) {
   const startedAt = performance.now()
-  const passed = await runSteps(steps)
-  console.log(
-    `\n${passed ? 'built dist/' : 'FAILED'} after ${formatSeconds(performance.now() - startedAt)}`,
-  )
-  return passed ? 0 : 1
+  const passed = await runSteps(buildSteps())
+  const took = formatSeconds(performance.now() - startedAt)
+  console.log(`\n${passed ? 'built dist/' : 'FAILED'} after ${took}`)
+  process.exitCode = passed ? 0 : 1
 }
-
-if (import.meta.main) process.exitCode = await build(buildSteps())

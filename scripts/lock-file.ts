@@ -1,6 +1,6 @@
 // Adds missing platform packages to package-lock.json. A package with binaries lists one optional
 // dependency per platform. npm omits those that the configured registry lacks, and `npm ci` then
-// refuses the lock file. It also removes the Node.js versions that the tools' binaries ask for.
+// refuses the lock file.
 //
 // After every change of dependencies, run `npm install` and then `node scripts/lock-file.ts`.
 
@@ -16,7 +16,6 @@ export interface LockEntry {
   readonly os?: readonly string[]
   readonly cpu?: readonly string[]
   readonly libc?: readonly string[]
-  readonly engines?: object | undefined
   readonly optionalDependencies?: Readonly<Record<string, string>>
 }
 
@@ -49,10 +48,7 @@ export function checkLockFile(): StepResult {
   const unproven = Object.entries(lock.packages)
     .filter(([path, entry]) => path !== '' && entry.integrity === undefined && isForUs(entry))
     .map(([path]) => `${path} has no integrity`)
-  const skippable = Object.entries(lock.packages)
-    .filter(([, entry]) => mayBeSkipped(entry))
-    .map(([path]) => `${path} names "engines", so npm may skip it on Node 20`)
-  const problems = [...missing, ...unproven, ...skippable]
+  const problems = [...missing, ...unproven]
   if (problems.length === 0)
     return { ok: true, note: `${Object.keys(lock.packages).length} packages` }
   const remedy =
@@ -60,15 +56,7 @@ export function checkLockFile(): StepResult {
   return { ok: false, output: `package-lock.json\n  ${problems.join('\n  ')}\n${remedy}` }
 }
 
-/**
- * npm silently skips an optional package that does not accept the Node.js on which npm runs. That
- * may be an early Node 20, although the tool will run on the pinned one.
- */
-function mayBeSkipped({ dev, optional, cpu, engines }: LockEntry): boolean {
-  return dev === true && optional === true && cpu !== undefined && engines !== undefined
-}
-
-/** Whether a package is installed on a platform for which a Node.js is pinned. */
+/** Whether a package is installed on one of our platforms: Linux with glibc, or macOS. */
 function isForUs(entry: LockEntry): boolean {
   const has = (list: readonly string[] | undefined, value: string): boolean =>
     list === undefined || list.includes(value)
@@ -99,12 +87,9 @@ function readLock(): LockFile {
 function completeLockFile(): void {
   const lock = readLock()
   const missing = findMissingEntries(lock)
-  const packages = Object.entries({ ...lock.packages, ...missing })
-    .map(
-      ([path, entry]) =>
-        [path, mayBeSkipped(entry) ? { ...entry, engines: undefined } : entry] as const,
-    )
-    .sort(([a], [b]) => (a < b ? -1 : 1))
+  const packages = Object.entries({ ...lock.packages, ...missing }).sort(([a], [b]) =>
+    a < b ? -1 : 1,
+  )
   const text = JSON.stringify({ ...lock, packages: Object.fromEntries(packages) }, null, 2)
   writeFileSync(join(root, 'package-lock.json'), `${text}\n`)
   console.log(`package-lock.json: ${Object.keys(missing).length} packages added`)

@@ -59,7 +59,7 @@ export async function gatherDependencies(target: Target): Promise<string> {
   return `${wanted.length} packages${await strip(addons, target.architecture)}`
 }
 
-/** Selects the production dependencies for Linux with glibc, except types, Node.js and esbuild. */
+/** Selects the production dependencies for Linux with glibc, except types and esbuild. */
 export function selectShippedPackages(lock: Lock, architecture: Architecture): Lock {
   const allows = (list: Locked['os'], value: string): boolean =>
     [list ?? value].flat().includes(value)
@@ -68,7 +68,7 @@ export function selectShippedPackages(lock: Lock, architecture: Architecture): L
       ([path, { dev, os, cpu, libc }]) =>
         path !== '' &&
         !dev &&
-        !/\/(@types\/|undici-types$|node-linux-|@esbuild\/|esbuild$)/.test(path) &&
+        !/\/(@types\/|undici-types$|@esbuild\/|esbuild$)/.test(path) &&
         allows(os, 'linux') &&
         allows(cpu, architecture) &&
         allows(libc, 'glibc'),
@@ -115,25 +115,16 @@ function isLoaded(name: string, file: string, architecture: Architecture): boole
  */
 async function findOrFetchPackage(path: string, locked: Locked, target: Target): Promise<string> {
   if (existsSync(join(root, path))) return join(root, path)
-  return await fetchPackage({ ...locked, name: parsePackageName(path) }, target.scratch)
-}
-
-export interface PinnedPackage extends Pick<Locked, 'version' | 'integrity'> {
-  readonly name: string
-}
-
-/** Downloads a package, checks its hash, and returns the folder in which it is unpacked. */
-export async function fetchPackage(pinned: PinnedPackage, scratch: string): Promise<string> {
-  const folder = mkdtempSync(join(scratch, 'npm-'))
-  const release = `${pinned.name}@${pinned.version}`
+  const folder = mkdtempSync(join(target.scratch, 'npm-'))
+  const release = `${parsePackageName(path)}@${locked.version}`
   // A script of `npm pack --dry-run` inherits that setting.
   const options = ['--prefer-offline', '--dry-run=false', '--pack-destination', folder]
   await runTool('npm', ['pack', release, ...options])
   const archive = join(folder, readdirSync(folder)[0] ?? '')
   const integrity = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`
-  if (integrity !== pinned.integrity) {
+  if (integrity !== locked.integrity) {
     throw new PackageFailure(
-      `${release} has the hash ${integrity}, not the pinned ${pinned.integrity}: ` +
+      `${release} has the hash ${integrity}, not the pinned ${locked.integrity}: ` +
         'unless you changed its version, do not trust the registry that sent it',
     )
   }

@@ -1,6 +1,6 @@
 // Adds a spare libatomic to the Node.js of the packages. Node's own build of version 26 links to
-// that library, and minimal systems such as python:slim lack it. A tarball, wheel or npm package
-// cannot depend on a system package, so it carries Debian's copy.
+// that library, and minimal systems such as python:slim lack it. A tarball or wheel cannot
+// depend on a system package, so it carries Debian's copy.
 //
 // The launchers put the copy on LD_LIBRARY_PATH only if the loader finds no other. The variable is
 // inherited, so it still holds when a node re-executes itself. conda-forge's Node does not need the

@@ -1,5 +1,5 @@
-// Fetches the Node.js that the release packages carry, from Node's own archive or from conda-forge.
-// It never uses the copy in node_modules, which a third party has uploaded to npm.
+// Fetches the Node.js that the tarball, the wheel, the Debian package and the image carry, from
+// Node's own archive or from conda-forge.
 
 import { hash } from 'node:crypto'
 import { globSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'

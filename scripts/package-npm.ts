@@ -1,5 +1,5 @@
 // Packs the npm tarballs of `schedd` and the libraries, in the format of `npm pack`. `schedd` has
-// what npm would build from a git URL of this repository, but the Node.js of the other packages.
+// what npm would build from a git URL of this repository.
 
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,36 +15,26 @@ import {
   version,
   write,
 } from './package-files.ts'
-import type { FetchedNode } from './package-node.ts'
 import { manifestLinks, readPublicReadme } from './public-url.ts'
 import { root } from './steps.ts'
 
-/** The folders in dist/ that the server's packages leave out. They get a `node` of their own. */
+/** The folders in dist/ that the server's packages leave out. */
 export const packageFolders: readonly string[] = [
-  'node',
   'packages',
   'site',
   ...libraries.map((l) => l.folder),
 ]
 
-/** The fields of package.json that only a checkout needs. The last two name npm's copy of Node. */
-const checkoutFields = new Set([
-  'private',
-  'imports',
-  'scripts',
-  'devDependencies',
-  'optionalDependencies',
-  'bundleDependencies',
-])
+/** The fields of package.json that only a checkout needs. */
+const checkoutFields = new Set(['private', 'imports', 'scripts', 'devDependencies'])
 
-export async function packServer(node: FetchedNode, isQuick: boolean): Promise<string> {
+export async function packServer(isQuick: boolean): Promise<string> {
   const scratch = join(packages, 'npm')
   const home = join(scratch, 'package')
   try {
     for (const name of readdirSync(dist).filter((each) => !packageFolders.includes(each))) {
       copy(join(dist, name), join(home, 'dist', name))
     }
-    copy(node.folder, join(home, 'dist/node'))
     copy(join(root, 'LICENSE'), join(home, 'LICENSE'))
     write(join(home, 'README.md'), readPublicReadme('README.md'))
     write(join(home, 'package.json'), `${JSON.stringify(serverManifest(), null, 2)}\n`)

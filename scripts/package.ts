@@ -49,12 +49,14 @@ import { packageFolders, packLibrary, packServer } from './package-npm.ts'
 import { writeBillOfMaterials } from './package-sbom.ts'
 import { unitTemplate } from './package-units.ts'
 import { packClientWheel, packServerWheel } from './package-wheels.ts'
+import { commandNames } from './start-file.ts'
 import { root, runSteps, formatSeconds, type Step } from './steps.ts'
 
 const usage = `usage: npm run package -- [OPTION...]
   --arch NAME    x64 (the default) or arm64; may be repeated
-  --node SOURCE  where the server's Node comes from: nodejs.org (the default), or
-                 conda-forge, which is older, is only for x64, and needs micromamba
+  --node SOURCE  where the Node of the tarball, wheel, Debian package and image comes from:
+                 nodejs.org (the default), or conda-forge, which is older, is only for x64,
+                 and needs micromamba
   --image        an OCI image too; needs umoci and apt-get
   --npm          only the npm packages
   --client       only the Node client, which takes seconds
@@ -70,31 +72,22 @@ interface Options {
   readonly isBuilt: boolean
 }
 
-/** The commands in bin/, and the module that each starts. */
-const programs = {
-  schedctl: 'bin/schedctl.js',
-  schedd: 'bin/schedd.js',
-  'schedd-testing': 'testkit/main.js',
-}
-
 const nodeScratch = join(packages, 'node')
 const nodes = new Map<Architecture, FetchedNode>()
 
 function packageSteps(options: Options): Step[] {
   const { architectures, isClientOnly } = options
   const build = isClientOnly ? clientBuildSteps() : buildSteps()
-  const packNpmServer = async (): Promise<string> =>
-    await packServer(await fetchNodeOnce('x64', options), options.isQuick)
   return [
     ...(options.isBuilt ? [] : build),
     step('empty dist/packages/', () => emptyPackages(options)),
-    // The clients come first, so that a machine which cannot download Node still gets them.
+    // The npm packages come first, so that a machine which cannot download Node still gets them.
     ...(isClientOnly ? [clientLibrary] : libraries).map((each) =>
       step(`npm: ${readLibraryManifest(each).name}`, () => packLibrary(each)),
     ),
+    ...(isClientOnly ? [] : [step('npm: schedd', () => packServer(options.isQuick))]),
     ...(architectures.length === 0 ? [] : [step('wheel: schedd-client', () => packClientWheel())]),
     ...architectures.flatMap((architecture) => listArchitectureSteps(architecture, options)),
-    ...(isClientOnly ? [] : [step('npm: schedd', packNpmServer)]),
     step('checksums', writeChecksums),
   ]
 }
@@ -132,7 +125,7 @@ function listArchitectureSteps(architecture: Architecture, options: Options): St
       writeBillOfMaterials(architecture, await fetchNodeOnce(architecture, options)),
     ),
     own('tarball', makeTarball),
-    own('wheel', (each) => packServerWheel(each, Object.keys(programs))),
+    own('wheel', (each) => packServerWheel(each, commandNames)),
     own('Debian package', makeDebianPackage),
     ...(hasImage ? [own('OCI image', makeImage)] : []),
   ]
@@ -157,7 +150,8 @@ function gatherProgram({ home }: Target): string {
   }
   const unit = readFileSync(join(root, 'deploy/schedd.service'), 'utf8')
   write(join(home, 'deploy/schedd@.service'), unitTemplate(unit))
-  for (const [name, module] of Object.entries(programs)) {
+  for (const name of commandNames) {
+    const module = `bin/${name}.js`
     const lines = [
       '#!/bin/sh',
       `# Starts ${name} on the Node that came with it, from wherever a link leads here.`,

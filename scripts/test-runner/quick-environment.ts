@@ -3,7 +3,8 @@
 // that needs one of these already fails for its author. Slow tests inherit the whole environment,
 // because they look for tools and download them.
 
-import { join } from 'node:path'
+import { mkdirSync, symlinkSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
 import { root } from '../steps.ts'
 
 const testOptions = /^(SEEDS?|PART|REWRITE|VERBOSE|SCHEDD_TEST_\w+)$/
@@ -14,9 +15,13 @@ export function buildQuickEnvironment(home: string): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
     ([name]) => testOptions.test(name) || neededByNode.test(name),
   )
+  // Node's own folder cannot go on the PATH, because it may be /usr/bin.
+  const nodeFolder = join(home, 'node-only')
+  mkdirSync(nodeFolder)
+  symlinkSync(process.execPath, join(nodeFolder, 'node'))
   return {
     ...Object.fromEntries(kept),
-    PATH: join(root, 'node_modules', '.bin'),
+    PATH: [nodeFolder, join(root, 'node_modules', '.bin')].join(delimiter),
     HOME: home,
     TZ: 'UTC',
     // On an EC2 machine, the AWS SDK would otherwise find the credentials of the machine's role.

@@ -1,7 +1,6 @@
 // The entry point of the thread that runs the nodes of test clusters. A thread has globals of its
 // own, so a test's fake timers do not reach the nodes, and nothing here reaches the test.
 
-import './older-node.ts'
 import { parentPort } from 'node:worker_threads'
 import { defined } from '#base/assert'
 import { systemClock, type Timer } from '#base/clock'
