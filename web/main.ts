@@ -2,8 +2,8 @@
 
 import { type ComponentChildren, h, render } from 'preact'
 import { Frame } from './frame/frame.ts'
-import { useRoute } from './route.ts'
-import { SignedIn } from './sign-in.ts'
+import { useRoute } from './browser/route.ts'
+import { SignedIn } from './frame/sign-in.ts'
 
 function App(): ComponentChildren {
   const route = useRoute()

@@ -2,17 +2,17 @@
 // missing namespace.
 
 import { type ComponentChildren, h } from 'preact'
-import { ApiError, apiEvents, get, path } from '../api.ts'
-import { renderCauses } from '../cluster/causes.ts'
-import { resumeCluster } from '../cluster/pause.ts'
-import type { Status } from '../cluster/status.ts'
-import { callout, loading, page, pauseText, pill } from '../controls.ts'
-import { formatEnum } from '../format.ts'
-import { isOffline, type Live, useEvent, useLive } from '../live.ts'
-import type { Listing } from '../overview/verdict.ts'
-import { linkTo, type Route } from '../route.ts'
-import type { PageProps } from '../session.ts'
-import { clockTime } from '../zone.ts'
+import { ApiError, apiEvents, get, path } from '../api/api.ts'
+import { renderCauses } from '../pages/cluster/causes.ts'
+import { resumeCluster } from '../pages/cluster/pause.ts'
+import type { Status } from '../pages/cluster/status.ts'
+import { callout, loading, page, pauseText, pill } from '../controls/controls.ts'
+import { formatEnum } from '../text/format.ts'
+import { isOffline, type Live, useEvent, useLive } from '../api/live.ts'
+import type { Listing } from '../problems/verdict.ts'
+import { linkTo, type Route } from '../browser/route.ts'
+import type { PageProps } from '../api/session.ts'
+import { clockTime } from '../text/zone.ts'
 
 /** Renders the cluster's state as one word. The state is "ok" only while tasks can start. */
 export function health({ value, error }: Live<Status>, route: Route): ComponentChildren {

@@ -3,11 +3,11 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { callout } from '../controls.ts'
-import { useEvent } from '../live.ts'
-import { noticeEvents } from '../notices.ts'
-import type { Route } from '../route.ts'
-import { clockTime } from '../zone.ts'
+import { callout } from '../controls/controls.ts'
+import { useEvent } from '../api/live.ts'
+import { noticeEvents } from '../elements/notices.ts'
+import type { Route } from '../browser/route.ts'
+import { clockTime } from '../text/zone.ts'
 
 export interface Freeze {
   readonly isFrozen: boolean

@@ -1,11 +1,11 @@
 // All pages, in the order of the navigation.
 
-import type { PageEntry } from '../page-entry.ts'
+import type { PageEntry } from '../routes/page-entry.ts'
 import { pages as clusterPages } from '../routes/cluster.ts'
 import { pages as schedulePages } from '../routes/schedules.ts'
 import { pages as settingsPages } from '../routes/settings.ts'
 import { pages as taskPages } from '../routes/tasks.ts'
-import type { PageProps } from '../session.ts'
+import type { PageProps } from '../api/session.ts'
 
 const rankOf = ({ group }: PageEntry): number => ['work', 'monitor', 'manage'].indexOf(group)
 

@@ -2,11 +2,11 @@
 // filters are part of its URL, so any page can be saved.
 
 import { type ComponentChildren, h } from 'preact'
-import { icon } from '../controls.ts'
-import { FieldError, FormButton, type Values } from '../form.ts'
-import { firstPage } from '../paged.ts'
-import { setPreference, preference } from '../preferences.ts'
-import { linkTo, parseRoute, type Route } from '../route.ts'
+import { icon } from '../controls/controls.ts'
+import { FieldError, FormButton, type Values } from '../controls/form.ts'
+import { firstPage } from '../controls/paged.ts'
+import { setPreference, preference } from '../browser/preferences.ts'
+import { linkTo, parseRoute, type Route } from '../browser/route.ts'
 import { pageNamed } from './pages.ts'
 
 const viewsMax = 20

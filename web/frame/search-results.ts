@@ -1,10 +1,10 @@
 // The API calls behind the global search. Schedules are found by any part of their id, and tasks
 // and queues by a prefix of their id.
 
-import { get, path } from '../api.ts'
-import { formatEnum } from '../format.ts'
-import type { Route } from '../route.ts'
-import { formatTaskTitle } from '../tasks/cells.ts'
+import { get, path } from '../api/api.ts'
+import { formatEnum } from '../text/format.ts'
+import type { Route } from '../browser/route.ts'
+import { formatTaskTitle } from '../pages/tasks/parts/cells.ts'
 
 export interface Result {
   readonly name: string

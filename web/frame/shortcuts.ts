@@ -4,12 +4,12 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import { Dialog, icon } from '../controls.ts'
-import { useEvent } from '../live.ts'
-import { setPreference, preference } from '../preferences.ts'
-import { go } from '../route.ts'
-import type { PageProps } from '../session.ts'
-import { rowLink } from '../table.ts'
+import { Dialog, icon } from '../controls/controls.ts'
+import { useEvent } from '../api/live.ts'
+import { setPreference, preference } from '../browser/preferences.ts'
+import { go } from '../browser/route.ts'
+import type { PageProps } from '../api/session.ts'
+import { rowLink } from '../elements/table.ts'
 import { listedPages } from './pages.ts'
 
 /** For each page, the key that opens it when pressed after `g`. */

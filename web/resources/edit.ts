@@ -4,12 +4,12 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { type ButtonLook, buildButtonAttributes } from '../action.ts'
-import { ApiError, newRequestId } from '../api.ts'
-import { callout } from '../controls.ts'
-import { assignErrorsToFields } from '../form-fields.ts'
-import { Form, type Values } from '../form.ts'
-import { notify } from '../notices.ts'
+import { type ButtonLook, buildButtonAttributes } from '../controls/action.ts'
+import { ApiError, newRequestId } from '../api/api.ts'
+import { callout } from '../controls/controls.ts'
+import { assignErrorsToFields } from '../controls/form-fields.ts'
+import { Form, type Values } from '../controls/form.ts'
+import { notify } from '../elements/notices.ts'
 import type { Change, Editable } from './kind.ts'
 import { findChangedSettings, type Setting } from './setting.ts'
 

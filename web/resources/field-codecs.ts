@@ -8,12 +8,12 @@ import {
   type ListedField,
   parseDestinationText,
 } from '#proto/fields'
-import { FieldError } from '../field-error.ts'
-import type { Field } from '../form-fields.ts'
-import { toBase64 } from '../format.ts'
+import { FieldError } from '../controls/field-error.ts'
+import type { Field } from '../controls/form-fields.ts'
+import { toBase64 } from '../text/format.ts'
 import type { Message } from '../messages.ts'
-import { pairLines, parsePairLines, payloadText } from '../form-input.ts'
-import { editableTime, parseInstant } from '../zone.ts'
+import { pairLines, parsePairLines, payloadText } from '../controls/form-input.ts'
+import { editableTime, parseInstant } from '../text/zone.ts'
 import { type Codec, codecs, durationText, fromFile } from './setting.ts'
 
 export function chooseCodec(field: ListedField): Codec {

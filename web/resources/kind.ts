@@ -3,10 +3,10 @@
 // commands from that description.
 
 import type { ResourceNames } from '#proto/fields'
-import { get, newRequestId, patch, post, remove } from '../api.ts'
-import type { Values } from '../form.ts'
-import { type CommandOptions, schedctl } from '../schedctl.ts'
-import type { Method } from '../session.ts'
+import { get, newRequestId, patch, post, remove } from '../api/api.ts'
+import type { Values } from '../controls/form.ts'
+import { type CommandOptions, schedctl } from '../text/schedctl.ts'
+import type { Method } from '../api/session.ts'
 import {
   findChangedSettings,
   buildMessage,

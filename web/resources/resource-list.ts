@@ -1,12 +1,12 @@
 // The card that lists the resources of one kind, with the buttons to create, edit and delete them.
 
 import { type ComponentChildren, h } from 'preact'
-import { apiEvents, get, post, type Query } from '../api.ts'
-import { Action, card, type Column, empty, loaded, table } from '../controls.ts'
-import { type Field, FormButton, type Values } from '../form.ts'
-import { durationMs, formatSpan } from '../format.ts'
-import { type Live, useEvent, useLive } from '../live.ts'
-import type { PageProps } from '../session.ts'
+import { apiEvents, get, post, type Query } from '../api/api.ts'
+import { Action, card, type Column, empty, loaded, table } from '../controls/controls.ts'
+import { type Field, FormButton, type Values } from '../controls/form.ts'
+import { durationMs, formatSpan } from '../text/format.ts'
+import { type Live, useEvent, useLive } from '../api/live.ts'
+import type { PageProps } from '../api/session.ts'
 import { EditButton } from './edit.ts'
 import {
   collectionPath,

@@ -2,8 +2,8 @@
 // options, so that the four cannot disagree. This file converts between them. It does not validate
 // values, because the server does that and reports errors by field.
 
-import type { Field, Values } from '../form-fields.ts'
-import type { CommandOptions } from '../schedctl.ts'
+import type { Field, Values } from '../controls/form-fields.ts'
+import type { CommandOptions } from '../text/schedctl.ts'
 
 /** A field whose name is its path in the resource, such as `rateLimit.maxBurstSize`. */
 export interface Setting extends Field {

@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { codeBlock, Dialog } from '../controls.ts'
+import { codeBlock, Dialog } from '../controls/controls.ts'
 
 export interface ShownOnce {
   readonly title: string

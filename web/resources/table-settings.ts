@@ -10,8 +10,8 @@ import {
   offeredFields,
   type Section,
 } from '#proto/fields'
-import type { Values } from '../form-fields.ts'
-import { zoneName } from '../zone.ts'
+import type { Values } from '../controls/form-fields.ts'
+import { zoneName } from '../text/zone.ts'
 import { listEnumChoices, chooseCodec } from './field-codecs.ts'
 import { type Setting, toFormValues } from './setting.ts'
 import { syntaxes } from './syntaxes.ts'

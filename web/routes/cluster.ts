@@ -1,11 +1,11 @@
 // The routes of the overview, history, events, cluster and alerts pages.
 
-import type { PageEntry } from '../page-entry.ts'
-import { Alerts } from '../pages/alerts.ts'
-import { Cluster } from '../pages/cluster.ts'
-import { Events } from '../pages/events.ts'
-import { HistoryPage } from '../pages/history.ts'
-import { Overview } from '../pages/overview.ts'
+import type { PageEntry } from './page-entry.ts'
+import { Alerts } from '../pages/alerts/alerts.ts'
+import { Cluster } from '../pages/cluster/cluster.ts'
+import { Events } from '../pages/events/events.ts'
+import { HistoryPage } from '../pages/history/history.ts'
+import { Overview } from '../pages/overview/overview.ts'
 
 export const pages: readonly PageEntry[] = [
   {

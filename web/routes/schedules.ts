@@ -1,9 +1,9 @@
 // The routes of the schedule and forecast pages.
 
-import { onDemand } from '../on-demand.ts'
-import type { PageEntry } from '../page-entry.ts'
-import { SchedulePage } from '../pages/schedule.ts'
-import { Schedules } from '../pages/schedules.ts'
+import { onDemand } from './on-demand.ts'
+import type { PageEntry } from './page-entry.ts'
+import { SchedulePage } from '../pages/schedules/schedule.ts'
+import { Schedules } from '../pages/schedules/schedules.ts'
 
 export const pages: readonly PageEntry[] = [
   {
@@ -21,6 +21,6 @@ export const pages: readonly PageEntry[] = [
     icon: 'forecast',
     group: 'work',
     order: 25,
-    list: onDemand(async () => (await import('../pages/forecast.ts')).ForecastPage),
+    list: onDemand(async () => (await import('../pages/forecast/forecast.ts')).ForecastPage),
   },
 ]

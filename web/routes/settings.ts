@@ -1,9 +1,9 @@
 // The routes of the queue and settings pages.
 
-import { onDemand } from '../on-demand.ts'
-import type { PageEntry } from '../page-entry.ts'
-import { QueuePage } from '../pages/queue.ts'
-import { Queues } from '../pages/queues.ts'
+import { onDemand } from './on-demand.ts'
+import type { PageEntry } from './page-entry.ts'
+import { QueuePage } from '../pages/queues/queue.ts'
+import { Queues } from '../pages/queues/queues.ts'
 
 export const pages: readonly PageEntry[] = [
   {
@@ -21,6 +21,6 @@ export const pages: readonly PageEntry[] = [
     icon: 'settings',
     group: 'manage',
     order: 90,
-    list: onDemand(async () => (await import('../pages/settings.ts')).Settings),
+    list: onDemand(async () => (await import('../pages/settings/settings.ts')).Settings),
   },
 ]

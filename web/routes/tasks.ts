@@ -1,14 +1,14 @@
 // The routes of the job, task, failure, receiver, worker and operation pages.
 
-import type { PageEntry } from '../page-entry.ts'
-import { Failures } from '../pages/failures.ts'
-import { JobPage } from '../pages/job.ts'
-import { Jobs } from '../pages/jobs.ts'
-import { Operations } from '../pages/operations.ts'
-import { Receivers } from '../pages/receivers.ts'
-import { TaskPage } from '../pages/task.ts'
-import { Tasks } from '../pages/tasks.ts'
-import { Workers } from '../pages/workers.ts'
+import type { PageEntry } from './page-entry.ts'
+import { Failures } from '../pages/failures/failures.ts'
+import { JobPage } from '../pages/jobs/job.ts'
+import { Jobs } from '../pages/jobs/jobs.ts'
+import { Operations } from '../pages/operations/operations.ts'
+import { Receivers } from '../pages/receivers/receivers.ts'
+import { TaskPage } from '../pages/tasks/task.ts'
+import { Tasks } from '../pages/tasks/tasks.ts'
+import { Workers } from '../pages/workers/workers.ts'
 
 const work = { group: 'work', order: 10 } as const
 const monitor = (order: number) => ({ group: 'monitor', order }) as const

@@ -102,7 +102,7 @@ export function clearFields(page: Page, kept: readonly string[]): Promise<void> 
 
 const web = join(import.meta.dirname, '../../../web')
 /** These files send POST requests that change nothing, or whose callers show the command. */
-const readers = ['api.ts', 'second-pause.ts', 'schedules/times-preview.ts']
+const readers = ['api/api.ts', 'api/second-pause.ts', 'pages/schedules/times-preview.ts']
 
 /**
  * Asserts that every source file that changes something also shows a command. The types `Form` and

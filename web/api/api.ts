@@ -1,0 +1,151 @@
+// The client for the REST API of the node that served the page.
+
+import type { MessageOutputs } from '#proto/messages'
+import { fetchSignedIn } from './browser-session.ts'
+import type { Message } from '../messages.ts'
+import { warn } from '../elements/notices.ts'
+import { plainMessage } from './plain-message.ts'
+import { withReadSlot } from './read-slots.ts'
+
+export interface Violation {
+  /** A path in the request, such as `task.target.webhook.url`. */
+  readonly field: string
+  readonly description: string
+}
+
+export class ApiError extends Error {
+  /** The gRPC status name, such as `NOT_FOUND`. */
+  readonly status: string
+  readonly violations: readonly Violation[]
+
+  constructor(status: string, message: string, violations: readonly Violation[] = []) {
+    super(message)
+    this.status = status
+    this.violations = violations
+  }
+}
+
+/** Fires `changed` after each successful change, and `unauthenticated` after a 401. */
+export const apiEvents = new EventTarget()
+
+/** Builds an API path, escaping each value as one segment. */
+export function path(texts: TemplateStringsArray, ...values: readonly string[]): string {
+  return texts.map((text, i) => text + encodeURIComponent(values[i] ?? '')).join('')
+}
+
+/** Query parameters, keyed by dotted field path. An array repeats the parameter. */
+export type Query = Readonly<Record<string, string | readonly string[]>>
+
+/**
+ * The dashboard detects outages through these paths. They bypass the queue of reads, which an
+ * outage may have filled with stalled requests.
+ */
+const unqueuedPaths = ['/v1/cluster/status', '/v1/caller']
+
+export async function get<Name extends keyof MessageOutputs>(
+  at: string,
+  query: Query = {},
+  signal?: AbortSignal,
+): Promise<Message<Name>> {
+  const init = signal === undefined ? {} : { signal }
+  const read = (): Promise<object> => send(at + formatQueryString(query), init)
+  return (await (unqueuedPaths.includes(at) ? read() : withReadSlot(read))) as Message<Name>
+}
+
+/** Calls a method that only reads, but is a POST because its request is too long for a URL. */
+export async function readWithBody<Name extends keyof MessageOutputs>(
+  at: string,
+  request: object,
+  signal: AbortSignal,
+): Promise<Message<Name>> {
+  const init = { ...withJson(request), method: 'POST', signal }
+  return (await withReadSlot(() => send(at, init))) as Message<Name>
+}
+
+function formatQueryString(query: Query): string {
+  const fields = new URLSearchParams()
+  for (const [name, value] of Object.entries(query)) {
+    for (const one of [value].flat()) if (one !== '') fields.append(name, one)
+  }
+  return fields.size === 0 ? '' : `?${fields}`
+}
+
+export async function post<Name extends keyof MessageOutputs>(
+  at: string,
+  request: object = {},
+): Promise<Message<Name>> {
+  return (await call('POST', at, withJson(request))) as Message<Name>
+}
+
+/** `request` holds the resource and its `updateMask`. */
+export async function patch<Name extends keyof MessageOutputs>(
+  at: string,
+  request: object,
+  query: Query = {},
+): Promise<Message<Name>> {
+  return (await call('PATCH', at + formatQueryString(query), withJson(request))) as Message<Name>
+}
+
+function withJson(request: object): RequestInit {
+  return { headers: { 'content-type': 'application/json' }, body: JSON.stringify(request) }
+}
+
+/** Returns an action that calls a custom method, such as `…:pause`, and yields `notice`. */
+export const invoke = (at: string, notice: string) => async (): Promise<string> => {
+  await post(at, { requestId: newRequestId() })
+  return notice
+}
+
+export async function remove(at: string, query: Query = {}): Promise<void> {
+  await call('DELETE', at + formatQueryString(query), {})
+}
+
+/** Makes a change, and lets the pages know of it. */
+async function call(method: string, at: string, init: RequestInit): Promise<object> {
+  const body: Body = await send(at, { ...init, method })
+  apiEvents.dispatchEvent(new Event('changed'))
+  warn((body.warnings ?? []).map(({ field, message }) => `${field}: ${message}`))
+  return body
+}
+
+async function send(at: string, init: RequestInit): Promise<object> {
+  const response = await fetchSignedIn(at, { method: 'GET', ...init })
+  const body = (await response.json().catch(() => ({}))) as Body
+  if (response.ok) return body
+  if (response.status === 401) apiEvents.dispatchEvent(new Event('unauthenticated'))
+  const { status = 'UNKNOWN', message = `the node answered ${response.status}` } = body.error ?? {}
+  const violations = (body.error?.details ?? []).flatMap((each) => each.fieldViolations ?? [])
+  const unmentioned = violations
+    .filter(({ description }) => !message.includes(description))
+    .map(({ field, description }) => `\n${field}: ${description}`)
+  const plain = violations.map(({ field, description }) => ({
+    field,
+    description: plainMessage(description),
+  }))
+  throw new ApiError(status, plainMessage(message + unmentioned.join('')), plain)
+}
+
+interface Body {
+  readonly error?: ErrorBody
+  readonly warnings?: readonly Message<'Warning'>[]
+}
+
+interface ErrorBody {
+  readonly status?: string
+  readonly message?: string
+  readonly details?: readonly { readonly fieldViolations?: readonly Violation[] }[]
+}
+
+/** Returns the message to show to the user when an action has failed. */
+export function failureText(error: unknown): string {
+  // `fetch` reports a network failure as a TypeError.
+  if (!(error instanceof TypeError)) return (error as Error).message
+  return 'This node did not answer, so the change may or may not have been made. Try again.'
+}
+
+/** Generates a random request id, which lets the cluster recognize a repeated write. */
+export function newRequestId(): string {
+  // crypto.randomUUID is not available on pages that are served without TLS.
+  const bytes = crypto.getRandomValues(new Uint8Array(16))
+  return [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')
+}

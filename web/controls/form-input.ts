@@ -1,0 +1,80 @@
+// Parses the text of form fields, and formats values as field text or as schedctl options.
+
+import { FieldError } from './field-error.ts'
+import { type CommandOptions, quoteForShell, schedctl } from '../text/schedctl.ts'
+import { parseInstant } from '../text/zone.ts'
+
+type Pairs = Readonly<Record<string, string | undefined>>
+
+export const dueHint = '10s, 5m, 2h, or 2027-01-31 15:00'
+
+/**
+ * Parses a due time, which is either a delay or a time in the display time zone. A delay is passed
+ * on for the server to parse. Empty text means now.
+ */
+export function parseDueTime(text = ''): {
+  readonly delay?: string
+  readonly scheduleTime?: string
+} {
+  const written = text.trim()
+  if (written === '') return {}
+  if (/^(?:\d+(?:\.\d+)? *[a-z]+ *)+$/i.test(written)) return { delay: written }
+  const scheduleTime = parseInstant(written)
+  if (scheduleTime !== undefined) return { scheduleTime }
+  const message = `"${written}" is neither a duration nor a time. Write ${dueHint}.`
+  throw new FieldError('at', message)
+}
+
+export function dueOptions(text = ''): CommandOptions {
+  const { delay, scheduleTime } = parseDueTime(text)
+  return { in: delay, at: scheduleTime }
+}
+
+/** Parses one pair per line: `name=value`, or `Name: value` if the separator is a colon. */
+export function parsePairLines(field: string, text = '', separator = '='): Record<string, string> {
+  const lines = text.split('\n').filter((line) => line.trim() !== '')
+  return Object.fromEntries(
+    lines.map((line) => {
+      const at = line.indexOf(separator)
+      if (at > 0) return [line.slice(0, at).trim(), line.slice(at + 1).trim()]
+      throw new FieldError(field, `"${line}" is not written as name${separator}value.`)
+    }),
+  )
+}
+
+export function pairLines(pairs: Pairs = {}, separator = '='): string[] {
+  return Object.entries(pairs).map(([name, value = '']) => `${name}${separator}${value}`)
+}
+
+/** Parses a number. Returns undefined if the field is empty. */
+export function parseNumberField(field: string, text = ''): number | undefined {
+  if (text.trim() === '') return undefined
+  if (Number.isFinite(Number(text))) return Number(text)
+  throw new FieldError(field, `"${text}" is not a number.`)
+}
+
+/**
+ * Decodes a payload to its exact text, without indenting JSON. Returns undefined for binary data.
+ */
+export function payloadText(base64 = ''): string | undefined {
+  const raw = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(raw)
+  } catch {
+    return undefined
+  }
+}
+
+/** Builds a schedctl command that passes `payload`, if there is one, with `--data`. */
+export function buildCommandWithPayload(
+  payload: string | undefined,
+  ...[command, operands, options]: Parameters<typeof schedctl>
+): string {
+  // Some payloads have to be piped in. As an argument, `-` would mean standard input, `@name` would
+  // mean a file, and an empty value would be omitted.
+  if (payload === undefined || !/^(?:@|-?$)/.test(payload)) {
+    return schedctl(command, operands, { ...options, data: payload })
+  }
+  const reader = schedctl(command, operands, { ...options, data: '-' })
+  return `printf %s ${quoteForShell(payload)} | ${reader}`
+}

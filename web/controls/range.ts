@@ -1,0 +1,109 @@
+// The time range that filters a page. It is kept in the URL as `range=1h`, `range=all` or
+// `range=FROM..UNTIL`.
+
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
+import { FieldError, Form, type Values } from './form.ts'
+import { firstPage } from './paged.ts'
+import { go, type Route } from '../browser/route.ts'
+import { clockTime, formatDay, editableTime, parseInstant, zoneName } from '../text/zone.ts'
+
+export interface Range {
+  /** The value of the URL's `range` parameter. */
+  readonly name: string
+  readonly label: string
+  /**
+   * Returns the bounds as ISO times, or '' for an open end. Call this for each poll, because a
+   * range such as "last hour" moves.
+   */
+  readonly bounds: () => { readonly since: string; readonly until: string }
+}
+
+const hourMs = 3_600_000
+
+const presets: readonly Range[] = [
+  createRecentRange('15m', 'Last 15 minutes', hourMs / 4),
+  createRecentRange('1h', 'Last hour', hourMs),
+  createRecentRange('6h', 'Last 6 hours', 6 * hourMs),
+  createRecentRange('24h', 'Last 24 hours', 24 * hourMs),
+  createRecentRange('7d', 'Last 7 days', 7 * 24 * hourMs),
+  createRecentRange('30d', 'Last 30 days', 30 * 24 * hourMs),
+]
+const always: Range = { name: 'all', label: 'Any time', bounds: () => ({ since: '', until: '' }) }
+
+function createRecentRange(name: string, label: string, ms: number): Range {
+  return {
+    name,
+    label,
+    bounds: () => ({ since: new Date(Date.now() - ms).toISOString(), until: '' }),
+  }
+}
+
+export function readRange(route: Route, fallback = 'all'): Range {
+  return parseRange(route.query['range'] ?? '') ?? parseRange(fallback) ?? always
+}
+
+function parseRange(name: string): Range | undefined {
+  const [since, until] = name.split('..').map(parseInstant)
+  if (since === undefined) return [...presets, always].find((range) => range.name === name)
+  const text = (time: string): string => `${formatDay(time)} ${clockTime(time)}`
+  const label = until === undefined ? `Since ${text(since)}` : `${text(since)} to ${text(until)}`
+  return { name, label, bounds: () => ({ since, until: until ?? '' }) }
+}
+
+export function RangePicker(props: {
+  readonly route: Route
+  readonly fallback?: string
+}): ComponentChildren {
+  const { route, fallback } = props
+  const [isCustom, setCustom] = useState(false)
+  const range = readRange(route, fallback)
+  const show = (name: string): void =>
+    go(route, { id: route.id, query: { ...route.query, ...firstPage, range: name } })
+  const choose = (event: Event): void => {
+    const { value } = event.currentTarget as HTMLSelectElement
+    if (value === 'custom') setCustom(true)
+    else show(value)
+  }
+  const options = [...new Set([...presets, always, range])].map(({ name, label }) =>
+    h('option', { key: name, value: name }, label),
+  )
+  return [
+    h(
+      'select',
+      { 'aria-label': 'Time range', value: range.name, onChange: choose },
+      options,
+      h('option', { value: 'custom' }, 'From … until …'),
+    ),
+    isCustom && customForm(range, show, () => setCustom(false)),
+  ]
+}
+
+function customForm(range: Range, show: (name: string) => void, close: () => void) {
+  const { since, until } = range.bounds()
+  const read = (values: Values, name: string): string => {
+    const text = values[name]?.trim() ?? ''
+    const time = text === '' ? '' : parseInstant(text)
+    if (time === undefined) throw new FieldError(name, 'Write a time such as 2027-01-31 15:00.')
+    return time
+  }
+  return h(Form, {
+    title: 'Time range',
+    button: 'Show',
+    intro: `Times are in ${zoneName()}.`,
+    fields: [
+      { name: 'since', label: 'From', hint: '2027-01-31 15:00', isHalf: true, isRequired: true },
+      { name: 'until', label: 'Until', hint: 'now', isHalf: true },
+    ],
+    initial: { since: since && editableTime(since), until: until && editableTime(until) },
+    close,
+    // There is no equivalent command, because the form changes only what the page shows.
+    command: () => '',
+    send: async (values) => {
+      const [from, to] = [read(values, 'since'), read(values, 'until')]
+      if (to !== '' && to <= from) throw new FieldError('until', 'The end must be after the start.')
+      show(`${from}..${to}`)
+      return ''
+    },
+  })
+}

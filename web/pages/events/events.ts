@@ -1,0 +1,188 @@
+// The events page: what happened in a namespace lately, and who changed what.
+
+import { type ComponentChildren, h } from 'preact'
+import { path } from '#web/api/api'
+import { listAuditChanges, splitCamelCase } from './audit-change.ts'
+import {
+  chips,
+  empty,
+  absoluteTime,
+  longText,
+  page,
+  pill,
+  resourceLink,
+  table,
+  tabs,
+  toolbar,
+} from '#web/controls/controls'
+import { eventChips, typesOfChips } from './event-chips.ts'
+import { formatEnum } from '#web/text/format'
+import type { Message } from '#web/messages'
+import { firstPage, pagedCard, searchField, usePages } from '#web/controls/paged'
+import { RangePicker, readRange } from '#web/controls/range'
+import { go, linkTo, type Route } from '#web/browser/route'
+import type { PageProps } from '#web/api/session'
+import { capitalized } from '#web/text/wording'
+
+type Event = Message<'Event'>
+type AuditEvent = Message<'AuditEvent'>
+
+export function Events({ route, session }: PageProps): ComponentChildren {
+  const isAudit = route.query['view'] === 'audit'
+  const views = tabs('Views', [
+    { label: 'Recent events', href: linkTo(route, {}), isCurrent: !isAudit },
+    { label: 'Audit log', href: linkTo(route, { query: { view: 'audit' } }), isCurrent: isAudit },
+  ])
+  return page(
+    { title: 'Events', lead: 'What happened lately, and who changed what.' },
+    null,
+    session.mayCall('EventService/ListAuditEvents', route.namespace) && views,
+    h(isAudit ? AuditLog : RecentEvents, { route, session }),
+  )
+}
+
+function timeFilter(route: Route): Readonly<Record<string, string>> {
+  const { since, until } = readRange(route).bounds()
+  return { 'time.from': since, 'time.until': until }
+}
+
+// ---------------------------------------------------------------------------------------- events
+
+function RecentEvents({ route }: PageProps): ComponentChildren {
+  const { namespace, query } = route
+  const chosen = (query['kinds'] ?? '').split(',').filter((kind) => eventChips.includes(kind))
+  const filter = {
+    types: typesOfChips(chosen),
+    taskId: query['task'] ?? '',
+    scheduleId: query['schedule'] ?? '',
+    ...timeFilter(route),
+  }
+  const at = path`/v1/namespaces/${namespace}/events`
+  const paged = usePages<'ListEventsResponse', Event>(route, at, filter, ({ events }) => events)
+  const choose = (next: readonly string[]): void =>
+    go(route, { query: { ...query, ...firstPage, kinds: next.join() } })
+  const choices = eventChips.map((value) => ({ value, label: value }))
+  const none = empty('No matching events', 'Events are kept for about an hour.')
+  return [
+    toolbar(
+      chips('Kinds of events', choices, chosen, choose),
+      searchField(route, 'task', 'Task id'),
+      searchField(route, 'schedule', 'Schedule id'),
+      h(RangePicker, { route }),
+    ),
+    pagedCard(paged, (rows) =>
+      table(rows, { keyOf: (row) => row.eventId, none }, [
+        { title: 'About', isLong: true, cell: (event) => renderEventSubject(event, route) },
+        {
+          title: 'Event',
+          cell: ({ type }) => pill(formatEnum(type, 'EVENT_TYPE'), eventTypeToTone(String(type))),
+        },
+        { title: 'Time', cell: ({ time }) => absoluteTime(time) },
+        { title: 'Details', isLong: true, cell: renderEventDetail },
+      ]),
+    ),
+  ]
+}
+
+function eventTypeToTone(type: string): string {
+  if (/FAILED|LOST|FULL|DISABLED|EXPIRED/.test(type)) return 'bad'
+  if (/RETRYING|OVERDUE|PAUSED|LATE/.test(type)) return 'warn'
+  return type.endsWith('TASK_COMPLETED') ? 'good' : ''
+}
+
+function renderEventDetail({ type, message, attempt }: Event): ComponentChildren {
+  // An event carries the attempt's current state. Show the attempt's error only for failure events,
+  // or it would also appear on earlier events such as the start.
+  const isFailure = /RETRYING|FAILED|LOST/.test(String(type))
+  return longText(message ?? (isFailure ? attempt?.error?.message : undefined))
+}
+
+function renderEventSubject(
+  { taskId, scheduleId, queueId, namespace }: Event,
+  route: Route,
+): ComponentChildren {
+  if (taskId !== undefined) return resourceLink(route, 'tasks', taskId)
+  if (scheduleId !== undefined) return resourceLink(route, 'schedules', scheduleId)
+  return queueId === undefined ? namespace : resourceLink(route, 'queues', queueId)
+}
+
+// ------------------------------------------------------------------------------------- audit log
+
+function AuditLog({ route, session }: PageProps): ComponentChildren {
+  const { namespace, query } = route
+  const isAll = query['scope'] === 'all'
+  const filter = {
+    namespace: isAll ? '' : namespace,
+    actor: query['actor'] ?? '',
+    resource: query['resource'] ?? '',
+    ...timeFilter(route),
+  }
+  const paged = usePages<'ListAuditEventsResponse', AuditEvent>(
+    route,
+    '/v1/auditEvents',
+    filter,
+    (page) => page.auditEvents,
+  )
+  const scope = chips(
+    'Scope',
+    [{ value: 'all', label: 'with the cluster and all namespaces' }],
+    isAll ? ['all'] : [],
+    ([next = '']) => go(route, { query: { ...query, ...firstPage, scope: next } }),
+  )
+  const none = empty('No matching entries', 'Changes to single tasks are not audited.')
+  return [
+    toolbar(
+      searchField(route, 'resource', 'Resource: queues/'),
+      searchField(route, 'actor', 'Actor: key/deploy'),
+      session.mayCall('EventService/ListAuditEvents') && scope,
+      h(RangePicker, { route }),
+    ),
+    pagedCard(paged, (rows) =>
+      table(rows, { keyOf: (row) => row.auditEventId, none }, [
+        { title: 'Action', isLong: true, cell: (entry) => renderAuditAction(entry, isAll) },
+        { title: 'Change', isLong: true, cell: renderAuditChanges },
+        {
+          title: 'By',
+          isLong: true,
+          cell: ({ actor, sourceAddress }) => [actor, note(sourceAddress?.replace(/:\d+$/, ''))],
+        },
+        { title: 'Time', cell: ({ time }) => absoluteTime(time) },
+      ]),
+    ),
+  ]
+}
+
+const note = (text: ComponentChildren): ComponentChildren => h('div', { class: 'note' }, text)
+
+function renderAuditAction(entry: AuditEvent, showsNamespace: boolean): ComponentChildren {
+  const { method = '', resource, namespace, statusCode = 0 } = entry
+  return [
+    `${capitalized(splitCamelCase(method.replace(/^.*\//, '')))} `,
+    statusCode !== 0 && pill('failed'),
+    note([showsNamespace && namespace && `${namespace}: `, resource]),
+  ]
+}
+
+/** The number of changed fields that are shown before the rest are collapsed. */
+const changesShownMax = 4
+
+function renderAuditChanges(entry: AuditEvent): ComponentChildren {
+  const lines = listAuditChanges(entry).map(([field, value, before]) =>
+    h(
+      'li',
+      null,
+      h('span', null, `${field}: `),
+      h('code', null, value),
+      before !== undefined && h('span', null, ' (was ', h('code', null, before), ')'),
+    ),
+  )
+  if (lines.length === 0) return null
+  const rest = lines.slice(changesShownMax)
+  return h(
+    'div',
+    { class: 'changes' },
+    h('ul', null, lines.slice(0, changesShownMax)),
+    rest.length > 0 &&
+      h('details', null, h('summary', null, `${rest.length} more`), h('ul', null, rest)),
+  )
+}

@@ -1,0 +1,215 @@
+// A button that changes all tasks that match a filter. It counts the tasks, asks for confirmation,
+// and starts a bulk operation on the server, whose progress is shown by progress.ts. The count is
+// proposed as the operation's bound (`maxAffected`): if more tasks match, nothing is changed.
+
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
+import { type ButtonLook, buildButtonAttributes } from '#web/controls/action'
+import { failureText, get, path, post } from '#web/api/api'
+import { type Field, FieldError, Form, type FormProps, type Values } from '#web/controls/form'
+import type { Message } from '#web/messages'
+import { notify } from '#web/elements/notices'
+import type { Route } from '#web/browser/route'
+import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/parts/filter.ts'
+import { parseNumberField } from '#web/controls/form-input'
+import { plural } from '#web/text/wording'
+import { cancel, type FilterKind, fixFields, retry, skipCompensatedField } from './bulk-kinds.ts'
+import { countSnoozed } from '../tasks/parts/state-chips.ts'
+import { formatNotes } from './operation-words.ts'
+import { rerun } from './policy-kinds.ts'
+import { watchOperation } from './progress.ts'
+
+const undoNote = ' Undoing it needs "schedctl op undo" and, for a delete, continuous backup.'
+
+interface BulkProps extends ButtonLook {
+  readonly route: Route
+  readonly kind: FilterKind
+  readonly filter: Filter
+  /** A description of the filter, for pages that do not show the filter itself. */
+  readonly subject?: string
+  readonly after?: (() => unknown) | undefined
+}
+
+interface Counted {
+  /** The sentences in which a dry run says what it would leave out. */
+  readonly notes?: readonly string[]
+  readonly mayHaveCompensated?: boolean
+  readonly amount: number
+  readonly isLowerBound: boolean
+  /** The filter that was used for the count. The page's filter may have changed since. */
+  readonly filter: Filter
+}
+
+/**
+ * The bound to send if the user sets none. An operation with a bound counts its tasks first, so its
+ * progress can be shown against a total.
+ */
+const noBound = Number.MAX_SAFE_INTEGER
+
+export function BulkButton(props: BulkProps): ComponentChildren {
+  const [found, setFound] = useState<Counted>()
+  const open = (answer: Counted): void => {
+    if (answer.amount > 0 || answer.isLowerBound) setFound(answer)
+    else
+      notify(
+        [`No matching ${props.kind.noun} can be ${props.kind.done}.`, ...(answer.notes ?? [])].join(
+          ' ',
+        ),
+      )
+  }
+  const onClick = (): void =>
+    void countMatchingTasks(props).then(open, (error: unknown) => notify(failureText(error), true))
+  return [
+    h('button', { ...buildButtonAttributes(props), onClick }, props.label),
+    found && h(Form, { ...buildConfirmationForm(props, found), close: () => setFound(undefined) }),
+  ]
+}
+
+async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise<Counted> {
+  const filter =
+    kind === retry ? await limitToExistingDeadLetters(route, props.filter) : props.filter
+  if (kind === rerun || (kind === cancel && filter.scheduleId)) {
+    return await countByDryRun(route, kind, filter)
+  }
+  const at = path`/v1/namespaces/${route.namespace}/tasks:count`
+  const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
+  const answer = await get<'CountTasksResponse'>(at, { ...toTaskQuery(filter), ...ofKind })
+  const amount = (answer.byState ?? [])
+    .filter(({ state = '' }) => kind.states.test(state))
+    .reduce((sum, { count = 0 }) => sum + Number(count), 0)
+  const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
+  const notes =
+    snoozed > 0 ? [`The filter matches ${plural(snoozed, 'snoozed or sleeping task')}.`] : []
+  const counted = { amount, isLowerBound: answer.lowerBound === true, filter, notes }
+  return kind === retry && amount > 0
+    ? { ...counted, ...(await checkSteps(route, filter)) }
+    : counted
+}
+
+const stepNoteCodes = /^(?:CALLER_|MAY_HAVE_COMPENSATED|FAILURE_STAYS|SIGNALS_)/
+
+/**
+ * Asks a dry run what a retry means for jobs with steps. Its count is no bound, because the form
+ * can change which called jobs are left out.
+ */
+async function checkSteps(route: Route, filter: Filter): Promise<Partial<Counted>> {
+  const operation = await runDry(route, retry, filter)
+  if (operation.state !== 'OPERATION_STATE_SUCCEEDED') {
+    const note = 'Not all could be checked in time for jobs that have compensated for a failure.'
+    return { notes: [note], mayHaveCompensated: true }
+  }
+  const notes = operation.notes?.filter(({ code = '' }) => stepNoteCodes.test(code)) ?? []
+  return { notes: formatNotes({ notes }), mayHaveCompensated: warnsOfCompensation(operation) }
+}
+
+async function runDry(
+  { namespace }: Route,
+  kind: FilterKind,
+  filter: Filter,
+): Promise<Message<'Operation'>> {
+  const at = path`/v1/namespaces/${namespace}/` + kind.all.path
+  const request = { filter, options: { dryRun: true } }
+  return (await post<'BulkCancelTasksResponse'>(at, request)).operation ?? {}
+}
+
+function warnsOfCompensation({ notes = [] }: Message<'Operation'>): boolean {
+  return notes.some(({ code }) => code === 'MAY_HAVE_COMPENSATED')
+}
+
+/**
+ * Counts the affected tasks where the ordinary count would be wrong. A cancel also affects a
+ * schedule's buffered runs, and a rerun leaves out some of the tasks that match.
+ */
+async function countByDryRun(route: Route, kind: FilterKind, filter: Filter): Promise<Counted> {
+  const operation = await runDry(route, kind, filter)
+  const isLowerBound = operation.state !== 'OPERATION_STATE_SUCCEEDED'
+  // The bound of a rerun also counts the children that the copies will start.
+  const started = operation.notes?.find(({ code }) => code === 'STARTED_AGAIN')
+  const amount = Number(operation.totalCount ?? 0) + Number(started?.count ?? 0)
+  const mayHaveCompensated = warnsOfCompensation(operation)
+  return { amount, isLowerBound, filter, notes: formatNotes(operation), mayHaveCompensated }
+}
+
+/**
+ * Restricts the filter to the dead letters that exist now. More keep arriving while a receiver is
+ * down, and they would exceed the bound. The cut-off is taken from the newest dead letter, because
+ * the browser's clock may be wrong.
+ */
+async function limitToExistingDeadLetters({ namespace }: Route, filter: Filter): Promise<Filter> {
+  const { states: _, retryingKinds: __, ...ofDeadLetters } = filter
+  const query = { ...toTaskQuery(ofDeadLetters), pageSize: '1' }
+  const at = path`/v1/namespaces/${namespace}/deadLetters`
+  const [newest] = (await get<'ListDeadLettersResponse'>(at, query)).deadLetters ?? []
+  if (newest?.task?.endTime === undefined) return filter
+  const until = new Date(Date.parse(newest.task.endTime) + 1).toISOString()
+  return { ...filter, endTime: { ...filter.endTime, until } }
+}
+
+const rateField: Field = { name: 'rate', label: 'Per second', api: 'maxPerSecond', isHalf: true }
+const maxField: Field = {
+  name: 'max',
+  label: 'Do nothing if matches exceed',
+  hint: 'no bound',
+  api: 'maxAffected',
+  isHalf: true,
+}
+
+function parseBound(values: Values): number {
+  const bound = parseNumberField('max', values['max']) ?? noBound
+  // Reject 0, because the server would interpret it as "no bound".
+  if (bound < 1) throw new FieldError('max', 'Write at least 1, or leave it empty for no bound.')
+  return bound
+}
+
+function buildConfirmationForm(
+  { route, kind, subject, after }: BulkProps,
+  found: Counted,
+): Omit<FormProps, 'close'> {
+  const { namespace } = route
+  const { verb, noun, done, all, isDangerous = false } = kind
+  const { amount, isLowerBound, filter } = found
+  const many = `${isLowerBound ? 'At least ' : ''}${plural(amount, noun)}`
+  const perSecond = String(all.perSecond ?? '')
+  const send = async (values: Values, requestId: string): Promise<string> => {
+    const options = {
+      maxPerSecond: parseNumberField('rate', values['rate']) ?? 0,
+      maxAffected: String(parseBound(values)),
+      reason: values['reason'],
+      requestId,
+    }
+    const at = path`/v1/namespaces/${namespace}/` + all.path
+    const request = { filter, options, ...all.request?.(values) }
+    const { operation = {} } = await post<'BulkRunTasksResponse'>(at, request)
+    watchOperation(operation, subject)
+    await after?.()
+    return `Started: ${many.toLowerCase()} will be ${done}.`
+  }
+  return {
+    title: `${verb} all matching ${noun}s`,
+    // Keep a separate draft for each filter, so that a new URL that was typed for one set of tasks
+    // does not reappear for another.
+    subject: subject ?? JSON.stringify(route.query),
+    button: `${verb} ${many.toLowerCase()}`,
+    intro: [
+      subject && [h('strong', null, subject), h('br', null)],
+      `${many} will be ${done}.${isDangerous ? undoNote : ''}`,
+      kind.groupNote && ` ${kind.groupNote}`,
+      kind.all.note && ` ${kind.all.note}`,
+      found.notes?.map((note) => ` ${note}`),
+    ],
+    isDangerous,
+    fields: [
+      ...(found.mayHaveCompensated ? [skipCompensatedField] : []),
+      ...(kind.fields ?? []),
+      { ...rateField, hint: perSecond || 'no limit' },
+      maxField,
+      ...(kind === retry ? fixFields : []),
+    ],
+    initial: { rate: perSecond, max: isLowerBound ? '' : String(amount) },
+    command(values) {
+      const { rate, max, reason } = values
+      return all.command({ namespace, ...toTaskFilterOptions(filter), rate, max, reason }, values)
+    },
+    send,
+  }
+}

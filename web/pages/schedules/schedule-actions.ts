@@ -1,0 +1,185 @@
+// The buttons that run, pause, resume, backfill and delete a schedule.
+
+import { type ComponentChildren, h } from 'preact'
+import { fieldAt } from '#proto/fields'
+import { get, invoke, newRequestId, path, post, remove } from '#web/api/api'
+import { Action, loaded } from '#web/controls/controls'
+import { assignErrorsToFields } from '#web/controls/form-fields'
+import { type Field, FormButton, type Values } from '#web/controls/form'
+import { skipText } from '#web/text/format'
+import { useDebounced, useLive } from '#web/api/live'
+import type { Schedule } from '#web/messages'
+import { enumName, listEnumLabels, parseTimeField } from '#web/resources/field-codecs'
+import { schedctl } from '#web/text/schedctl'
+import { sendPause } from '#web/api/second-pause'
+import { plural } from '#web/text/wording'
+import { editableTime, zoneName } from '#web/text/zone'
+
+export interface Subject {
+  readonly schedule: Schedule
+  readonly after: () => Promise<void>
+}
+
+export const schedulePath = ({ namespace = '', scheduleId = '' }: Schedule): string =>
+  path`/v1/namespaces/${namespace}/schedules/${scheduleId}`
+
+const buildScheduleCommand = (
+  verb: string,
+  { namespace, scheduleId = '' }: Schedule,
+  options = {},
+): string => schedctl(`schedule ${verb}`, [scheduleId], { namespace, ...options })
+
+export function runNow({ schedule, after }: Subject): ComponentChildren {
+  const act = async (): Promise<string> => {
+    const request = { requestId: newRequestId() }
+    const { task } = await post<'TriggerScheduleResponse'>(
+      `${schedulePath(schedule)}:trigger`,
+      request,
+    )
+    if (task?.state !== 'TASK_STATE_SKIPPED') return 'Extra run started.'
+    throw new Error(`${schedule.scheduleId} skipped the run: ${skipText(task.skipReason)}.`)
+  }
+  return h(Action, {
+    label: 'Run now',
+    after,
+    act,
+    command: buildScheduleCommand('trigger', schedule),
+  })
+}
+
+export function pauseOrResume({ schedule, after }: Subject): ComponentChildren {
+  if (schedule.state === 'SCHEDULE_STATE_COMPLETED') return null
+  const [label, verb] = schedule.pause === undefined ? ['Pause', 'pause'] : ['Resume', 'resume']
+  const act = invoke(`${schedulePath(schedule)}:${verb}`, `Schedule ${verb}d.`)
+  return h(Action, { label, after, act, command: buildScheduleCommand(verb, schedule) })
+}
+
+export function pauseUntil({ schedule, after }: Subject): ComponentChildren {
+  const end: Field = { name: 'until', label: 'Resume at', hint: '2027-01-31 15:00; empty: by hand' }
+  const requestOf = ({ reason, until = '' }: Values) => ({
+    reason,
+    until: until.trim() === '' ? undefined : parseTimeField(until, end),
+  })
+  const send = async (values: Values, requestId: string): Promise<string> => {
+    const pause = { ...requestOf(values), requestId }
+    const notice = await sendPause(schedulePath(schedule), pause, 'Schedule paused.')
+    await after()
+    return notice
+  }
+  const form = {
+    title: `Pause schedule ${schedule.scheduleId}`,
+    button: 'Pause',
+    send,
+    intro: `Runs that fall into the pause are skipped. Times are in ${zoneName()}.`,
+    fields: [{ name: 'reason', label: 'Reason' }, end],
+    command: (values: Values) => buildScheduleCommand('pause', schedule, requestOf(values)),
+  }
+  return h(FormButton, { label: 'Pause until …', form })
+}
+
+const from: Field = {
+  name: 'from',
+  label: 'From',
+  api: 'startTime',
+  isRequired: true,
+  isHalf: true,
+}
+const until: Field = {
+  name: 'until',
+  label: 'Until',
+  api: 'endTime',
+  isRequired: true,
+  isHalf: true,
+}
+const overlap = fieldAt('Schedule', 'overlapPolicy')
+const backfillFields: readonly Field[] = [
+  from,
+  until,
+  {
+    name: 'overlap',
+    label: 'If the last run is not over',
+    api: 'overlapPolicy',
+    choices: listEnumLabels(overlap),
+  },
+  { name: 'rate', label: 'Runs a second', api: 'maxPerSecond', hint: '10' },
+]
+
+function backfillRequest(values: Values) {
+  return {
+    startTime: parseTimeField(values['from'] ?? '', from),
+    endTime: parseTimeField(values['until'] ?? '', until),
+    overlapPolicy: enumName(overlap, values['overlap'] ?? ''),
+    maxPerSecond: values['rate']?.trim() || 0,
+  }
+}
+
+export function backfill({ schedule, after }: Subject): ComponentChildren {
+  const at = `${schedulePath(schedule)}:backfill`
+  const nowMs = Date.now()
+  const form = {
+    title: `Backfill schedule ${schedule.scheduleId}`,
+    button: 'Backfill',
+    intro:
+      'Runs the times of a period in the past. Those that have run do not run again. ' +
+      `Times are in ${zoneName()}.`,
+    fields: backfillFields,
+    // Default to buffering, because the usual overlap policy would skip all runs but the first.
+    initial: {
+      from: editableTime(nowMs - 86_400_000),
+      until: editableTime(nowMs - 60_000),
+      overlap: 'buffer-all',
+    },
+    preview: (values: Values) => h(BackfillCount, { at, values }),
+    send: async (values: Values, requestId: string): Promise<string> => {
+      await post(at, { ...backfillRequest(values), requestId })
+      await after()
+      return 'Backfill started. Its progress is under Operations.'
+    },
+    command: (values: Values): string => {
+      const { startTime, endTime } = backfillRequest(values)
+      const { overlap, rate } = values
+      return buildScheduleCommand('backfill', schedule, {
+        from: startTime,
+        until: endTime,
+        overlap,
+        rate,
+      })
+    },
+  }
+  return h(FormButton, { label: 'Backfill …', form })
+}
+
+function BackfillCount(props: { readonly at: string; readonly values: Values }): ComponentChildren {
+  const values = useDebounced(props.values, 600)
+  const live = useLive(JSON.stringify([props.at, values]), 600_000, async () => {
+    try {
+      const request = { ...backfillRequest(values), dryRun: true }
+      const { operation } = await post<'BackfillScheduleResponse'>(props.at, request)
+      return `${plural(operation?.totalCount, 'time')} in this period.`
+    } catch (error) {
+      return Object.values(assignErrorsToFields(error, backfillFields)).join('\n')
+    }
+  })
+  const text = loaded(live, (found) => h('p', { class: 'meaning' }, found))
+  return h('div', { class: 'preview', 'aria-live': 'polite' }, text)
+}
+
+export function deleteScheduleButton({ schedule }: Subject, gone: () => void): ComponentChildren {
+  const at = schedulePath(schedule)
+  return h(Action, {
+    label: 'Delete',
+    name: 'Delete schedule',
+    isDangerous: true,
+    question: async () => {
+      const { stats } = (await get<'GetScheduleResponse'>(at)).schedule ?? {}
+      const going = plural(stats?.runningCount ?? 0, 'run')
+      return `${schedule.scheduleId} will create no more runs. ${going} not yet over will go on.`
+    },
+    command: buildScheduleCommand('delete', schedule),
+    act: async () => {
+      await remove(at, { requestId: newRequestId() })
+      gone()
+      return 'Schedule deleted.'
+    },
+  })
+}

@@ -1,0 +1,259 @@
+// The schedules page. It shows either a list of schedules with their recent runs, or a calendar of
+// upcoming runs.
+
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
+import { apiEvents, failureText, get, invoke, newRequestId, path, remove } from '#web/api/api'
+import {
+  Action,
+  chips,
+  empty,
+  page,
+  pill,
+  resourceLink,
+  type Selection,
+  selectionBar,
+  table,
+  tabs,
+  toolbar,
+  useSelection,
+  relativeTime,
+} from '#web/controls/controls'
+import type { CsvColumns } from '#web/text/csv'
+import { downloadButton } from '#web/controls/download'
+import { specText, targetText, formatEnum } from '#web/text/format'
+import { useEvent, useLive } from '#web/api/live'
+import type { Message, Schedule } from '#web/messages'
+import { OperationProgress } from '../operations/progress.ts'
+import { firstPage, pagedCard, searchField, usePages } from '#web/controls/paged'
+import { go, linkTo, type Route } from '#web/browser/route'
+import { schedctl } from '#web/text/schedctl'
+import { ChangeAll } from './change-all.ts'
+import { RunDots } from './runs.ts'
+import { schedulePath } from './schedule-actions.ts'
+import { type ScheduleFilter, parseScheduleFilter, toScheduleQuery } from './schedule-filter.ts'
+import { WeekCalendar } from './week-calendar.ts'
+import type { PageProps } from '#web/api/session'
+import { noteLine } from '../tasks/parts/cells.ts'
+import { useSuggestions } from '../tasks/parts/filter-bar.ts'
+import { splitCommaList } from '../tasks/parts/filter.ts'
+import { pairLines } from '#web/controls/form-input'
+import { plural } from '#web/text/wording'
+import { NewSchedule } from './new-schedule.ts'
+
+type Counts = Message<'CountSchedulesResponse'>
+
+const idOf = ({ scheduleId = '' }: Schedule): string => scheduleId
+
+export function Schedules({ route, session }: PageProps): ComponentChildren {
+  const [isNew, setNew] = useState(false)
+  const mayEdit = session.mayCall('ScheduleService/CreateSchedule', route.namespace)
+  const isCalendar = route.query['view'] === 'calendar'
+  const { namespace } = route
+  const download = downloadButton<'ListSchedulesResponse', Schedule>({
+    ...buildListRequest(route),
+    name: `schedules-${namespace}`,
+    itemsOf: ({ schedules }) => schedules,
+    columns: csvColumns,
+  })
+  return page(
+    'Schedules',
+    [
+      !isCalendar && download,
+      !isCalendar &&
+        mayEdit &&
+        h(ChangeAll, { namespace, filter: parseScheduleFilter(route.query) }),
+      mayEdit && h('button', { class: 'main', onClick: () => setNew(true) }, 'New schedule'),
+    ],
+    tabs('View', [
+      { label: 'List', href: linkTo(route, {}), isCurrent: !isCalendar },
+      {
+        label: 'Calendar',
+        href: linkTo(route, { query: { view: 'calendar' } }),
+        isCurrent: isCalendar,
+      },
+    ]),
+    isCalendar ? h(WeekCalendar, { route }) : h(ScheduleList, { route, session, mayEdit }),
+    isNew && h(NewSchedule, { route, close: () => setNew(false) }),
+  )
+}
+
+const orders = [
+  ['', 'Failing first'],
+  ['schedule_id', 'By name'],
+  ['next_run_time', 'Next run first'],
+] as const
+
+function buildListRequest({ namespace, query }: Route) {
+  const orderBy = query['order'] || 'failing_first'
+  const at = path`/v1/namespaces/${namespace}/schedules`
+  return { at, query: { ...toScheduleQuery(parseScheduleFilter(query)), orderBy } }
+}
+
+function ScheduleList(props: PageProps & { readonly mayEdit: boolean }): ComponentChildren {
+  const { route, session, mayEdit } = props
+  const { at, query } = buildListRequest(route)
+  const paged = usePages<'ListSchedulesResponse', Schedule>(
+    route,
+    at,
+    query,
+    (one) => one.schedules,
+  )
+  const selection = useSelection((paged.items ?? []).map(idOf))
+  const none =
+    Object.keys(parseScheduleFilter(route.query)).length === 0
+      ? empty('No schedules yet', 'A schedule makes a task at each of its times.')
+      : 'No matching schedules.'
+  return [
+    h(OperationProgress, { route, session, onProgress: () => void paged.reload() }),
+    h(Filters, { route }),
+    selectionBar(selection, bulkActions(route, selection, paged.reload)),
+    pagedCard(paged, (rows) =>
+      table(rows, { keyOf: idOf, none, selection: mayEdit ? selection : undefined }, [
+        {
+          title: 'Schedule',
+          isLong: true,
+          cell: (row) => [
+            resourceLink(route, 'schedules', idOf(row)),
+            noteLine(`queue ${queueOf(row)}`),
+          ],
+        },
+        { title: 'State', cell: statePill },
+        { title: 'Runs', isLong: true, cell: renderTimes },
+        { title: 'Next run', cell: ({ nextRunTime }) => relativeTime(nextRunTime) },
+        {
+          title: 'Last 20 runs',
+          cell: (schedule) => [h(RunDots, { schedule }), renderLastOutcomes(schedule)],
+        },
+      ]),
+    ),
+  ]
+}
+
+function Filters({ route }: { readonly route: Route }): ComponentChildren {
+  const { states, failing, order = '' } = route.query
+  const { queue: queues = [] } = useSuggestions(route.namespace)
+  const { all, matching } = useCounts(route)
+  const countOf = (value: string | undefined): number | undefined => all && Number(value ?? 0)
+  const endedCount =
+    all && Number(all.count ?? 0) - Number(all.activeCount ?? 0) - Number(all.pausedCount ?? 0)
+  const stateChips = [
+    { value: 'ACTIVE', label: 'Active', count: countOf(all?.activeCount) },
+    { value: 'PAUSED', label: 'Paused', count: countOf(all?.pausedCount) },
+    { value: 'COMPLETED', label: 'Ended', count: endedCount },
+  ]
+  const failingChips = [{ value: '1', label: 'Failing', count: countOf(all?.failingCount) }]
+  const set = (name: string) => (chosen: readonly string[]) =>
+    go(route, { query: { ...route.query, ...firstPage, [name]: chosen.join() } })
+  const onChange = ({ currentTarget }: Event): void =>
+    set('order')([(currentTarget as HTMLSelectElement).value])
+  const options = orders.map(([value, label]) => h('option', { value }, label))
+  return [
+    toolbar(
+      chips('States', stateChips, splitCommaList(states), set('states')),
+      chips('Last run', failingChips, splitCommaList(failing), set('failing')),
+      h('span', { class: 'note' }, matching && plural(matching.count ?? 0, 'schedule')),
+    ),
+    toolbar(
+      h('select', { 'aria-label': 'Order', value: order, onChange }, options),
+      searchField(route, 'id', 'Name contains'),
+      searchField(route, 'queue', 'Queue', queues),
+      searchField(route, 'labels', 'Labels: team=mail'),
+    ),
+  ]
+}
+
+/**
+ * Polls the schedule counts. `matching` applies all filters. `all` ignores the state and "Failing"
+ * toggles, so that each toggle can show its own count.
+ */
+function useCounts({ namespace, query }: Route): Partial<Record<'all' | 'matching', Counts>> {
+  const at = path`/v1/namespaces/${namespace}/schedules:count`
+  const filter = parseScheduleFilter(query)
+  const { states, minConsecutiveFailures, ...others } = filter
+  const { value = {}, reload } = useLive(JSON.stringify([at, filter]), 5_000, async (signal) => {
+    const countOf = (of: ScheduleFilter): Promise<Counts> =>
+      get<'CountSchedulesResponse'>(at, toScheduleQuery(of), signal)
+    const all = await countOf(others)
+    return { all, matching: (states ?? minConsecutiveFailures) ? await countOf(filter) : all }
+  })
+  useEvent(apiEvents, 'changed', reload)
+  return value
+}
+
+const queueOf = ({ taskTemplate }: Schedule): string => taskTemplate?.queue || 'default'
+
+const csvColumns: CsvColumns<Schedule> = {
+  id: idOf,
+  state: ({ state }) => formatEnum(state, 'SCHEDULE_STATE'),
+  times: ({ spec }) => specText(spec),
+  queue: queueOf,
+  target: ({ taskTemplate: { target } = {} }) => target?.webhook?.url ?? targetText(target),
+  'next run': ({ nextRunTime }) => nextRunTime,
+  'failures in a row': ({ stats }) => stats?.consecutiveFailures ?? 0,
+  labels: ({ labels }) => pairLines(labels).join(', '),
+  description: ({ description }) => description,
+  'last success': ({ stats }) => stats?.lastSuccess?.endTime,
+  'last failure': ({ stats }) => stats?.lastFailure?.endTime,
+}
+
+/** Falls back to the raw spec, because nodes of older versions do not send a summary. */
+const renderTimes = ({ specSummary, spec }: Schedule): ComponentChildren =>
+  h('span', { title: specText(spec) }, specSummary || specText(spec))
+
+function renderLastOutcomes({
+  stats: { lastSuccess, lastFailure } = {},
+}: Schedule): ComponentChildren {
+  return [
+    lastSuccess && h('div', { class: 'note' }, 'last success ', relativeTime(lastSuccess.endTime)),
+    lastFailure &&
+      h(
+        'div',
+        { class: 'note', title: lastFailure.errorMessage },
+        'last failure ',
+        relativeTime(lastFailure.endTime),
+      ),
+  ]
+}
+
+function statePill({ state, stats, lastTaskState }: Schedule): ComponentChildren {
+  const isFailing = state === 'SCHEDULE_STATE_ACTIVE' && (stats?.consecutiveFailures ?? 0) > 0
+  // A successful manual retry does not reset `consecutiveFailures`, so check the last run too.
+  if (isFailing && lastTaskState === 'TASK_STATE_COMPLETED') return pill('recovered', 'warn')
+  return isFailing ? pill('failing', 'bad') : pill(formatEnum(state, 'SCHEDULE_STATE'))
+}
+
+function bulkActions({ namespace }: Route, selection: Selection, after: () => Promise<void>) {
+  const { keys } = selection
+  const all = plural(keys.length, 'schedule')
+  const action = (label: string, change: (at: string) => Promise<unknown>) => {
+    const verb = label.toLowerCase()
+    const act = async (): Promise<string> => {
+      for (const [done, scheduleId] of keys.entries()) {
+        await change(schedulePath({ namespace, scheduleId })).catch((error: unknown) => {
+          throw new Error(
+            `Stopped at ${scheduleId}, after ${done} of ${all}. ${failureText(error)}`,
+          )
+        })
+      }
+      selection.clear()
+      return `${all} ${verb}d.`
+    }
+    return { label, act, after, command: schedctl(`schedule ${verb}`, keys, { namespace }) }
+  }
+  return [
+    h(
+      Action,
+      action('Pause', (at) => invoke(`${at}:pause`, '')()),
+    ),
+    h(
+      Action,
+      action('Resume', (at) => invoke(`${at}:resume`, '')()),
+    ),
+    h(Action, {
+      ...action('Delete', (at) => remove(at, { requestId: newRequestId() })),
+      isDangerous: true,
+      question: `${all} will create no more runs. Runs that are not over will go on.`,
+    }),
+  ]
+}

@@ -1,0 +1,51 @@
+// A card in which the user enters a time, and the server explains why the schedule did or did not
+// run then.
+
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
+import { card, commandLine, loaded } from '#web/controls/controls'
+import { useLive } from '#web/api/live'
+import type { Schedule } from '#web/messages'
+import { schedctl } from '#web/text/schedctl'
+import { editableTime, parseInstant, zoneName } from '#web/text/zone'
+import { explain, formatExplanation } from './times-preview.ts'
+
+const pollIntervalMs = 10_000
+
+export function WhyNot({ schedule }: { readonly schedule: Schedule }): ComponentChildren {
+  const { namespace = '', scheduleId = '', lastNominalTime } = schedule
+  const [example] = useState(editableTime(lastNominalTime ?? Date.now()))
+  const [asked, setAsked] = useState<string>()
+  const atTime = asked === undefined ? undefined : parseInstant(asked)
+  const live = useLive(
+    `why ${namespace} ${scheduleId} ${asked} ${atTime}`,
+    pollIntervalMs,
+    async () => {
+      if (asked === undefined) return []
+      if (atTime === undefined) throw new Error(`"${asked}" is not a time such as ${example}.`)
+      return (await explain(namespace, { scheduleId, atTime })).explanations ?? []
+    },
+  )
+  const onSubmit = (event: Event): void => {
+    event.preventDefault()
+    setAsked((event.currentTarget as HTMLFormElement).querySelector('input')?.value)
+  }
+  const answer = loaded(live, (all) =>
+    all.map(({ message }) => h('p', null, formatExplanation(message))),
+  )
+  return card(
+    { title: 'Why did a run not happen?', note: zoneName() },
+    h(
+      'form',
+      { class: 'why-not', onSubmit },
+      h('input', {
+        type: 'text',
+        'aria-label': `Expected at, ${zoneName()}`,
+        defaultValue: example,
+      }),
+      h('button', null, 'Explain'),
+    ),
+    h('div', { 'aria-live': 'polite' }, asked !== undefined && answer),
+    atTime && commandLine(schedctl('schedule explain', [scheduleId], { namespace, at: atTime })),
+  )
+}

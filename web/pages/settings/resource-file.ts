@@ -1,0 +1,128 @@
+// Reads and writes the files of `schedctl export` and `schedctl apply`, using the same code as
+// schedctl. This module is bundled separately and loaded on demand, so other modules may import
+// only its types.
+
+import {
+  camelCase,
+  formatResourceDocument,
+  type MeantAt,
+  parseResources,
+  SourceError,
+  type ParsedResource,
+} from '#cli/resource-documents'
+import type { Message } from '#web/messages'
+
+/**
+ * Maps field paths to whether their values are read as text or as JSON. The bundler computes it
+ * from proto/field-path.ts and inlines it.
+ */
+declare const meantInResources: Readonly<Record<string, 'text' | 'json'>>
+
+type Resource = Message<'Resource'>
+
+/**
+ * Formats exported resources as a file. The API splits a queue with many keys into several
+ * consecutive entries, which this merges into one.
+ */
+export function formatResourceFile(exported: readonly Resource[], format: 'yaml' | 'json'): string {
+  const resources: Resource[] = []
+  for (const resource of exported) {
+    const last = resources.at(-1)
+    const isSlice = last?.queue !== undefined && last.queue.queueId === resource.queue?.queueId
+    const keys = [...(isSlice ? (resources.pop()?.keys ?? []) : []), ...(resource.keys ?? [])]
+    resources.push({ ...resource, keys })
+  }
+  const sparse = JSON.parse(JSON.stringify({ resources }, withoutEmptyLists)) as { resources: [] }
+  return `${formatResourceDocument(sparse.resources, format)}\n`
+}
+
+const withoutEmptyLists = (name: string, value: unknown): unknown =>
+  Array.isArray(value) && value.length === 0 && name !== 'resources' ? undefined : value
+
+/**
+ * Reads files and joins them into one multi-document YAML text. Like schedctl, it accepts only
+ * UTF-8, or UTF-16 with a byte order mark.
+ */
+export async function readFiles(files: readonly File[]): Promise<string> {
+  const texts = files.map(async (file) => {
+    const bytes = new Uint8Array(await file.arrayBuffer())
+    const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.subarray(0, 2).join()]
+    try {
+      return new TextDecoder(encoding ?? 'utf-8', { fatal: true }).decode(bytes)
+    } catch {
+      throw new Error(`${file.name} is not UTF-8. Save it as UTF-8.`)
+    }
+  })
+  return (await Promise.all(texts)).join('\n---\n')
+}
+
+/**
+ * The API's limit for one call. schedctl can apply more, because it splits them over several calls.
+ */
+const resourcesMax = 1_000
+
+/**
+ * Parses the resources in a text. If the text is invalid, it throws an error for the user to read.
+ */
+export function resourcesIn(text: string, meant = meantInResources): readonly ParsedResource[] {
+  const written = read(text, createFieldTypeLookup(meant))
+  if (written.length === 0) throw new Error('There is no resource in it.')
+  if (written.length <= resourcesMax) return written
+  throw new Error(`It has more than ${resourcesMax} resources. Apply it with the command below.`)
+}
+
+function read(text: string, meantAt: MeantAt): readonly ParsedResource[] {
+  try {
+    return parseResources({ file: 'Line', text }, meantAt)
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error
+    const exact = error.message.includes('more digits') ? parseExactJson(text) : undefined
+    if (exact !== undefined) return exact.map((value) => ({ value, locationOf: (path) => path }))
+    throw new Error(`Line ${error.line}: ${error.message}`, { cause: error })
+  }
+}
+
+function createFieldTypeLookup(table: typeof meantInResources): MeantAt {
+  return (path) => {
+    const steps = path.map(camelCase)
+    const upTo = (length: number): string => steps.slice(0, length).join('.')
+    if (steps.some((_, at) => table[upTo(at + 1)] === 'json')) return 'json'
+    return table[`${upTo(-1)}.*`] ?? table[steps.join('.')] ?? 'value'
+  }
+}
+
+/**
+ * Converts the field path of a validation error, such as `resources[2].queue.max_tasks`, to a
+ * position in the text.
+ */
+export function placeOf(field: string, written: readonly ParsedResource[]): string {
+  if (field.startsWith('prune')) return 'Delete what the file leaves out'
+  const [, at, path = ''] = /^resources\[(\d+)\]\.?(.*)$/s.exec(field) ?? []
+  return written[Number(at)]?.locationOf(path).replace(/^Line:(\d+) ?/, 'Line $1, ') ?? field
+}
+
+/** Parses JSON without rounding long numbers. Returns undefined if the text is not JSON. */
+function parseExactJson(text: string): ParsedResource['value'][] | undefined {
+  try {
+    const json = JSON.parse(text, preserveDigits) as { resources?: [] }
+    return [json.resources ?? json].flat()
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * A JSON reviver that keeps the digits of numbers. A payload may contain a 19-digit id, which a
+ * JavaScript number would round.
+ */
+function preserveDigits(
+  _: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown {
+  if (typeof value !== 'number') return value
+  const { rawJSON } = JSON as { rawJSON?: (text: string) => unknown }
+  if (rawJSON !== undefined && context?.source !== undefined) return rawJSON(context.source)
+  if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
+  throw new Error('it has a number with more digits than this browser keeps')
+}
