@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { exitCodes } from '../process/exit-codes.ts'
 import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
 const { home, node, run } = setUpSchedctl()
@@ -55,4 +56,23 @@ test('each row with a blank time gets a warning, unless an option supplies the t
     ['3,4', undefined, '2', '2,3,4'],
   )
   assert.equal(runs[0].stdout, '3 valid, 0 refused; 2 with a blank time (dry run)\n')
+})
+
+test('an invalid byte far down stops a file, and the user learns which rows were sent', async () => {
+  const file = join(home, 'latin1.csv')
+  const filler = 'x'.repeat(20_000)
+  const rows = ['a', 'b', 'c', 'd'].map((id) => `${id},${filler}\n`)
+  writeFileSync(file, `id,payload\n${rows.join('')}e,Köln\nf,last\n`, 'latin1')
+  const missing = ['a', 'b', 'c'].map((taskId) => ({ taskId, error: { code: 5 } }))
+  node.answers = {
+    BatchGetTasks: { results: missing },
+    BatchCreateTasks: { results: [{}, {}, {}] },
+  }
+  const { code, stdout, stderr } = await run(['task', 'create', '--file', file, '--worker', 'a'])
+  assert.equal(code, exitCodes.usage)
+  assert.equal(stdout, '3 created, 0 existed, 0 refused\n')
+  assert.match(stderr, /latin1\.csv is not UTF-8, so no row after the one in line 4 was sent/)
+  assert.match(stderr, /save it as "CSV UTF-8"/)
+  const sent = node.calls.flatMap(({ request }) => (request['tasks'] ?? []) as { taskId: string }[])
+  assert.equal(sent.map(({ taskId }) => taskId).join(), 'a,b,c')
 })

@@ -17,7 +17,7 @@ import {
   taskOptions,
 } from '../options/task-options.ts'
 import { parseOptionalDuration, msToSpan } from '../input/times.ts'
-import { readInputBytes, readPayload } from '../input/values.ts'
+import { readInputText, readPayload } from '../input/values.ts'
 import { warnIfSucceeded } from './redrive-notes.ts'
 
 const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validate }
@@ -196,7 +196,7 @@ async function reportAttempt(
     )
   }
   const report = {
-    reportToken: token === '-' ? (await readInputBytes('-', 'the token')).toString().trim() : token,
+    reportToken: token === '-' ? (await readInputText('-', 'the token')).trim() : token,
   }
   if (fail !== undefined) {
     await call('FailTask', { report, failed: { message: fail, permanent } })

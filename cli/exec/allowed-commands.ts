@@ -5,7 +5,7 @@
 import { statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { namePatterns } from '#proto'
-import { readText } from '#proto/read'
+import { readText } from '#proto/text'
 import { UsageError } from '../process/failure.ts'
 import { type CrontabJob, isSystemPath, readCrontab } from '../import/crontab-lines.ts'
 import { readFileBytes } from '../input/values.ts'

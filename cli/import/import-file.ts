@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { namePatterns } from '#proto'
-import { readText } from '#proto/read'
+import { readText } from '#proto/text'
 import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'

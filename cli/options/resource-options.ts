@@ -81,7 +81,7 @@ export function listClearablePaths(name: DefinedMessage): OptionPaths {
 }
 
 async function readCalendarFile(path: string): Promise<string> {
-  const { readIcalText } = await import('#proto')
+  const { readIcalText } = await import('#proto/text')
   const read = readIcalText(await readInputBytes(path, '--ics'))
   if (read.ok) return read.value
   throw new UsageError(`--ics: ${path} cannot be used`, read.wrong, read.howToFix)

@@ -14,7 +14,7 @@ import { parseUpdatedPairs } from '../input/name-value-pairs.ts'
 import { parseDuration, parseTime, type Span, msToSpan } from '../input/times.ts'
 import {
   parseOptionalInteger,
-  readFileBytes,
+  readFileText,
   parseCommaList,
   parseOptionalNumber,
   parseName,
@@ -67,7 +67,7 @@ const syntaxReaders: Readonly<Record<Syntax, Read>> = {
     ...new Set(texts.flatMap((text) => parseCommaList(text, option)).map(parseWeekday)),
   ],
   longMap: parseUpdatedPairs,
-  pem: (path: string, option) => path && readFileBytes(path, option).toString(),
+  pem: (path: string, option) => path && readFileText(path, option),
   // These two may come from stdin, so resource-options.ts has read them beforehand.
   ics: asGiven,
   secret: asGiven,

@@ -4,7 +4,7 @@
 
 import type { Callback, Target, Task } from '#proto'
 import { fieldAt, offeredFields } from '#proto/fields'
-import { readText } from '#proto/read'
+import { readText } from '#proto/text'
 import type { Options } from '../session/command.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import {
@@ -191,11 +191,12 @@ function detectPayloadType(bytes: Uint8Array): {
   const untyped = { payload: bytes, contentType: undefined }
   if (bytes.length === 0) return untyped
   const read = readText(bytes)
-  const isBinary = !read.ok || /[^\P{Cc}\t\n\r\f]/u.test(read.value)
-  if (isBinary) {
-    if (isLatin1(bytes)) note(`it is text, but not UTF-8; it is sent as it is, without a type`)
+  if (!read.ok) {
+    note('it is not UTF-8, and is sent as it is, without a type; to set one, give --content-type')
     return untyped
   }
+  const hasControlCharacters = /[^\P{Cc}\t\n\r\f]/u.test(read.value)
+  if (hasControlCharacters) return untyped
   // Encoding the text again drops a byte-order mark, which strict JSON parsers refuse.
   const payload = Buffer.from(read.value)
   if (payload.length < bytes.length - 3) note('it was UTF-16, and is sent as UTF-8')
@@ -211,8 +212,3 @@ function detectPayloadType(bytes: Uint8Array): {
 }
 
 const note = (text: string): void => void process.stderr.write(`--data: ${text}\n`)
-
-/** Heuristic: printable ASCII with a minority of high bytes. */
-const isLatin1 = (bytes: Uint8Array): boolean =>
-  bytes.every((byte) => byte >= 0x20 || [0x09, 0x0a, 0x0d].includes(byte)) &&
-  bytes.filter((byte) => byte >= 0x80).length * 4 < bytes.length

@@ -2,7 +2,8 @@
 // resource-documents.ts parses the text, and the server validates the resources.
 
 import { readFile } from 'node:fs/promises'
-import { fromJson, JsonProblems, findValueKind, type MessageOutputs, readText } from '#proto'
+import { fromJson, JsonProblems, findValueKind, type MessageOutputs } from '#proto'
+import { readText } from '#proto/text'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import { parseResources, SourceError, type ParsedResource } from './resource-documents.ts'
 import { readInputBytes } from '../input/values.ts'

@@ -1,11 +1,11 @@
 // Turns schedctl's settings into a client's API key and TLS options. Commands such as `worker run`
 // and `outbox relay` run for months, so they follow changes to the files that the settings name.
 
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { SecurityOptions } from '#sdk'
 import { systemClock } from '#base/clock'
-import { readFileBytes } from '../input/values.ts'
+import { readFileText } from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Settings, Sourced } from './settings.ts'
 
@@ -37,7 +37,7 @@ interface Source {
 
 function readSource({ value, origin }: Sourced): Source | undefined {
   if (value === '' || value === 'system') return undefined
-  const text = readFileBytes(value, origin).toString().trim()
+  const text = readFileText(value, origin).trim()
   return statSync(value).isFile() ? { text, path: resolve(value) } : { text }
 }
 
@@ -63,7 +63,7 @@ function followKeyFile(path: string, first: string): () => string {
     if (systemClock.monotonicMs() - readMs < rereadMs) return key
     readMs = systemClock.monotonicMs()
     try {
-      const text = readFileSync(path, 'utf8').trim()
+      const text = readFileText(path, '--api-key-file').trim()
       if (text !== '' && isOneLine(text)) key = text
     } catch {
       // The file is being replaced. If the last key has been revoked, the node says so.

@@ -4,6 +4,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { InvalidTextError, readDamagedText, replacementCharacter } from '#proto/text'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
 export interface Context {
@@ -39,10 +40,14 @@ export async function readConfiguration(): Promise<Configuration> {
   if (!existsSync(path)) return { contexts: {} }
   const { parse } = await import('yaml')
   try {
-    return validateConfiguration((parse(readFileSync(path, 'utf8')) as unknown) ?? {})
+    const content: unknown = parse(readDamagedText(readFileSync(path))) ?? {}
+    if (JSON.stringify(content).includes(replacementCharacter)) throw new InvalidTextError()
+    return validateConfiguration(content)
   } catch (error) {
     const [why = ''] = errorMessage(error).split('\n')
-    throw new UsageError(`${path} cannot be used`, why, 'correct the file, or remove it')
+    const remedy =
+      error instanceof InvalidTextError ? error.howToFix : 'correct the file, or remove it'
+    throw new UsageError(`${path} cannot be used`, why, remedy)
   }
 }
 

@@ -10,6 +10,7 @@ import { basename } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseDocument } from 'yaml'
 import { type NodeConfig, setupTools } from '#engine'
+import { readDamagedText } from '#proto/text'
 import type { MachineOptions } from './options.ts'
 import { readConfiguration, writeConfiguration } from '../settings/config-file.ts'
 import { rememberMembers } from '../settings/known-members.ts'
@@ -126,7 +127,7 @@ function suggestSize(out: Output, files: MachineFiles): void {
 }
 
 function setNodeSetting(files: MachineFiles, ordinal: number, name: string, value: unknown): void {
-  const document = parseDocument(readFileSync(files.configFile(ordinal), 'utf8'))
+  const document = parseDocument(readDamagedText(readFileSync(files.configFile(ordinal))))
   document.setIn(['node', name], value)
   files.rewriteConfig(ordinal, document)
 }

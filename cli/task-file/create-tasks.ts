@@ -3,6 +3,7 @@
 
 import { createReadStream, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
+import { InvalidTextError } from '#proto/text'
 import type { SchedulerError } from '#sdk'
 import { exitCodes } from '../process/exit-codes.ts'
 import { errorMessage, type Failure, explainFailure, UsageError } from '../process/failure.ts'
@@ -82,12 +83,15 @@ export async function sendFile<Item>(
     return item
   }
   let failure: Failure | undefined
+  let lastLine: number | undefined
   try {
     for await (const rows of readRows(streamBytes(file, session.signal, tally), onHeader)) {
       await sendAll(await convertRows(rows, read, defaults.notation, tally), to, tally)
+      lastLine = rows.at(-1)?.line ?? lastLine
     }
   } catch (error) {
-    failure = explainStop(error, session)
+    const cause = error instanceof InvalidTextError ? invalidTextError(file, lastLine) : error
+    failure = explainStop(cause, session)
   }
   await tally.finish(failure, to.existedNote)
   const { created, existing, refused } = tally.counts
@@ -188,6 +192,17 @@ function describeRowError(error: SchedulerError): string {
   )
   if (faults.length > 0) return faults.join('; ')
   return `${error.message}; ${remedies[error.code] ?? explainFailure(error, []).remedy}`
+}
+
+/** `lastLine` is the line of the last row that was sent or refused, if there was one. */
+function invalidTextError(file: string, lastLine: number | undefined): UsageError {
+  const unsent = lastLine === undefined ? 'no row' : `no row after the one in line ${lastLine}`
+  return new UsageError(
+    `--file: ${file === '-' ? 'standard input' : file} is not UTF-8, so ${unsent} was sent`,
+    'it may be a workbook, or have characters of another encoding, such as Windows-1252',
+    `save it as "CSV UTF-8", or correct the lines that grep -naxv '.*' FILE lists; ` +
+      'then run the same command again: an unchanged row is not created twice',
+  )
 }
 
 function explainStop(error: unknown, { signal, settings }: Session): Failure {

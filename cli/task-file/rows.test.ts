@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { test } from 'node:test'
+import { InvalidTextError } from '#proto/text'
 import { Columns } from './columns.ts'
 import { parseRowDefaults, buildRowTask } from './row-task.ts'
 import { readRows } from './rows.ts'
@@ -55,15 +56,13 @@ test('CSV gives the same rows however it was saved, and wherever its chunks end'
 
 test('a faulty row of CSV has its own line, and hides no other row', async () => {
   const lines = ['', 'a,b', '1,"x\r\ny"', '', '2', '3,4,5', '6,5" disk', '7,café']
-  const seen = await read(
-    Buffer.from([...lines, '8,ok', '9,"open', '10,"z"'].join('\r\n'), 'latin1'),
-  )
+  const seen = await read(Buffer.from([...lines, '8,ok', '9,"open', '10,"z"'].join('\r\n')))
   const expected = [
     /^3 {"a":"1","b":"x\\r\\ny"}/,
     /^6 it has 1 values for 2/,
     /^7 it has 3 values for 2/,
     /^8 {"a":"6","b":"5\\" disk"}/,
-    /^9 it is not UTF-8/,
+    /^9 {"a":"7","b":"café"}/,
     /^10 {"a":"8"/,
     /^stop line 11: a quote is not closed/,
   ]
@@ -100,15 +99,17 @@ test('TASKFILE-1: only a row that replaces has another request id in each run', 
   assert.equal(await isStable({ ifExists: 'replace', requestId: 'r' }), true)
 })
 
-test('bytes are judged, so a replacement character in a valid file is text', async () => {
-  const file = Buffer.concat([Buffer.from('a\nM\uFFFDn\n😀\n'), Buffer.from('K\xf6ln\n', 'latin1')])
-  for (const chunkBytes of [1, 2, 65_536]) {
-    const [valid, wide, invalid] = await read(file, chunkBytes)
-    assert.deepEqual([valid, wide], ['2 {"a":"M\uFFFDn"}', '3 {"a":"😀"}'])
-    assert.match(invalid ?? '', /^4 it is not UTF-8/)
-  }
-  const cut = Buffer.from('\uFEFFa\n😀', 'utf16le').subarray(0, -2)
-  assert.match((await read(cut)).join(), /stop the file is not valid UTF-16/)
+test('invalid bytes stop a file, and no row with changed text is yielded', async () => {
+  const stop = `stop ${new InvalidTextError().message}`
+  const join = (valid: string, latin1: string): Buffer =>
+    Buffer.concat([Buffer.from(valid), Buffer.from(latin1, 'latin1')])
+  const valid = ['2 {"a":"M\uFFFDn"}', '3 {"a":"😀"}']
+  const csv = join('a\nM\uFFFDn\n😀\n', 'Bad K\xf6sen\nlast\n')
+  for (const chunkBytes of [1, 2]) assert.deepEqual(await read(csv, chunkBytes), [...valid, stop])
+  assert.deepEqual(await read(csv), [stop], 'a small file is refused whole')
+  assert.deepEqual(await read(join('{}\n', '{"a":"\xf6"}\n{}'), 1), ['1 {}', stop])
+  assert.deepEqual(await read(join('a\n', 'caf\xe9')), [stop], 'also as the last byte')
+  assert.deepEqual(await read(Buffer.from('\uFEFFa\n😀', 'utf16le').subarray(0, -2)), [stop])
 })
 
 async function convert(row: Record<string, string>, options: object = {}) {

@@ -1,9 +1,9 @@
 // Reads CSV or JSON Lines as a stream of rows with line numbers, for the `--file` option.
 // columns.ts decides what the columns mean.
 
-import { isUtf8 } from 'node:buffer'
 import { finished } from 'node:stream/promises'
 import { CsvError, Parser } from 'csv-parse'
+import { streamText } from '#proto/text'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
 /**
@@ -24,14 +24,15 @@ type OnHeader = (columns: readonly string[]) => void
 
 /**
  * Yields the rows in one batch per input chunk. If the rest of the file cannot be parsed, it yields
- * the rows up to that point and then throws a UsageError. For CSV, `onHeader` is called before the
- * first row.
+ * the rows up to that point and then throws a UsageError. At invalid bytes it throws an
+ * InvalidTextError, and yields no row that reaches into their chunk. For CSV, `onHeader` is called
+ * before the first row.
  */
 export async function* readRows(
   bytes: AsyncIterable<Uint8Array>,
   onHeader: OnHeader,
 ): AsyncGenerator<Row[]> {
-  const rest = decodeChunks(bytes)
+  const rest = streamText(bytes)
   let head = ''
   // Read enough to detect the format: a "{", or a whole CSV header, which may follow Excel's "sep="
   // line.
@@ -57,65 +58,6 @@ export async function* readRows(
     ? readJsonRows(texts)
     : readCsvRows(texts, detectDelimiter(head), onHeader)
 }
-
-/**
- * Stands for bytes that are not UTF-8, so that only their row is refused. Unicode reserves this
- * code point for such internal use. The usual U+FFFD would not do, because valid files contain it.
- */
-const invalidMark = '\uFDD0'
-
-/** Decodes the next chunk of a file, or the bytes that are left at its end. */
-type Decode = (chunk: Uint8Array, isLast: boolean) => string
-
-/** Decodes UTF-8, or UTF-16 with a byte-order mark. */
-async function* decodeChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
-  let decode: Decode | undefined
-  let start = Buffer.alloc(0)
-  for await (const chunk of chunks) {
-    if (decode !== undefined) {
-      yield decode(chunk, false)
-      continue
-    }
-    start = Buffer.concat([start, chunk])
-    if (start.length < 3) continue
-    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[start.toString('hex', 0, 2)]
-    decode = encoding === undefined ? createUtf8Decoder() : createUtf16Decoder(encoding)
-    yield decode(start.subarray(start.toString('hex', 0, 3) === 'efbbbf' ? 3 : 0), false)
-  }
-  yield decode?.(new Uint8Array(0), true) ?? start.toString()
-}
-
-function createUtf8Decoder(): Decode {
-  let rest = Buffer.alloc(0)
-  return (chunk, isLast) => {
-    const all = Buffer.concat([rest, chunk])
-    // Hold back the last character unless it is ASCII, because the next chunk may complete it.
-    const [tail = ''] = /[\xc0-\xff][\x80-\xbf]*$/.exec(all.subarray(-3).toString('latin1')) ?? []
-    const bytes = all.subarray(0, all.length - (isLast ? 0 : tail.length))
-    rest = all.subarray(bytes.length)
-    if (isUtf8(bytes)) return bytes.toString()
-    return bytes
-      .toString('latin1')
-      .split(Buffer.from('\uFFFD').toString('latin1'))
-      .map((part) => Buffer.from(part, 'latin1').toString().replaceAll('\uFFFD', invalidMark))
-      .join('\uFFFD')
-  }
-}
-
-function createUtf16Decoder(encoding: string): Decode {
-  const decoder = new TextDecoder(encoding, { fatal: true })
-  return (chunk, isLast) => {
-    try {
-      return decoder.decode(chunk, { stream: !isLast })
-    } catch {
-      const why = 'it has half of a character, so it may be cut off or damaged'
-      throw new UsageError('the file is not valid UTF-16', why, 'save it again as "CSV UTF-8"')
-    }
-  }
-}
-
-const notUtf8 =
-  'it is not UTF-8; save the file as "CSV UTF-8", or convert it: iconv -f cp1252 -t utf-8'
 
 const rowTooLongError = (line: number): UsageError =>
   new UsageError(
@@ -156,7 +98,6 @@ export const isObject = (value: unknown): value is Readonly<Record<string, unkno
 
 function parseJsonRow(text: string, line: number): Row[] {
   if (text.trim() === '') return []
-  if (text.includes(invalidMark)) return [{ line, fault: notUtf8 }]
   const remedy = 'write one object on each line, with names and texts in "double quotes"'
   try {
     const value = parseExactJson(text.trim())
@@ -186,12 +127,9 @@ async function* readCsvRows(
 ): AsyncGenerator<Row[]> {
   let columns: readonly string[] | undefined
   for await (const records of readCsvRecords(texts, delimiter)) {
-    yield records.flatMap(({ line, values, fault }): Row[] => {
-      if (columns !== undefined)
-        return [fault ? { line, fault } : buildCsvRow(line, columns, values)]
+    yield records.flatMap(({ line, values }): Row[] => {
+      if (columns !== undefined) return [buildCsvRow(line, columns, values)]
       if (separatorLine.test(values.join(delimiter))) return []
-      if (fault)
-        throw new UsageError(`line ${line} is not a valid header`, fault, 'correct the file')
       columns = values.map((name) => name.trim())
       onHeader(columns.filter((name) => name !== ''))
       return []
@@ -216,7 +154,6 @@ function buildCsvRow(line: number, columns: readonly string[], values: readonly 
 interface CsvRecord {
   readonly line: number
   readonly values: readonly string[]
-  readonly fault: string | undefined
 }
 
 /** Parses CSV into batches of records, and skips blank ones. */
@@ -225,8 +162,7 @@ async function* readCsvRecords(texts: Texts, delimiter: string): AsyncGenerator<
   let line = 1
   const onRecord = (values: string[]): null => {
     const text = values.join('')
-    const fault = text.includes(invalidMark) ? notUtf8 : undefined
-    if (text !== '') records.push({ line, values, fault })
+    if (text !== '') records.push({ line, values })
     // Count lines here, because the parser counts a CRLF inside quotes as two lines.
     line += 1 + (text.match(/\r\n?|\n/g)?.length ?? 0)
     return null

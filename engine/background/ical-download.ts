@@ -9,7 +9,8 @@ import { describeConnectFailure } from '#engine/delivery/failures'
 import { resolveName } from '#engine/delivery/names/resolver'
 import { type Connector, createConnector, type Route } from '#engine/delivery/webhook/connector'
 import { version } from '#engine/kernel/version'
-import { apiLimits, readIcalText } from '#proto'
+import { apiLimits } from '#proto'
+import { readIcalText } from '#proto/text'
 import { explainDisallowedHost } from '#engine/api/access/allowed-hosts'
 
 export const downloadLimits = {

@@ -185,10 +185,14 @@ test('a file that is not there or not YAML is named', (t) => {
   const inLatin1 = (content: string): void => writeFileSync(path, Buffer.from(content, 'latin1'))
   for (const content of [text, stringify({ ...least(), Städte: 1 })]) {
     inLatin1(content)
-    assert.throws(() => loadConfig(path, {}), /not UTF-8: byte \d+ \(line \d+\).*iconv/)
+    assert.throws(() => loadConfig(path, {}), /schedd\.yaml: line \d+: it is not UTF-8.*iconv/)
   }
   writeFileSync(path, Buffer.from(`\uFEFF# all\n${text}`, 'utf16le').subarray(0, -1))
-  assert.throws(() => loadConfig(path, {}), /not UTF-16/, 'half of a letter is missing')
+  assert.throws(
+    () => loadConfig(path, {}),
+    /line \d+: it is not .*UTF-16/,
+    'half of a letter is missing',
+  )
   inLatin1(`# Zürich\r${stringify(least()).replaceAll('\n', ' # für alle\r')}`)
   assert.equal(loadConfig(path, {}).node.id, 1, 'nobody needs the letters of a comment')
   inLatin1('# Zürich\nnode: [1, 2')

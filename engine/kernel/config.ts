@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parse as parseYaml, parseDocument, visit } from 'yaml'
 import type { z } from 'zod'
-import { readText } from '#proto'
+import { InvalidTextError, readDamagedText, replacementCharacter } from '#proto/text'
 import { configSchema } from './config-schema.ts'
 
 export { auditKeptDaysDefault } from './config-schema.ts'
@@ -177,11 +177,13 @@ function parseFile(path: string): unknown {
       `can not be read (${reason}); give an existing file with --config`,
     ])
   }
-  const read = readText(bytes)
-  const text = (read.ok ? read.value : new TextDecoder().decode(bytes)).replaceAll(/\r\n?/g, '\n')
-  // Invalid UTF-8 is harmless in a comment, but a value would silently lose characters.
-  if (!read.ok && hasReplacementCharacter(text))
-    throw new ConfigError(path, [`${read.wrong}; ${read.howToFix}`])
+  const text = readDamagedText(bytes).replaceAll(/\r\n?/g, '\n')
+  // An invalid byte is harmless in a comment, but a value would silently lose a character.
+  const line = findDamagedValue(text)
+  if (line !== undefined) {
+    const { message, howToFix } = new InvalidTextError()
+    throw new ConfigError(path, [`line ${line}: ${message}; ${howToFix}`])
+  }
   try {
     return parseYaml(text)
   } catch (error) {
@@ -192,15 +194,16 @@ function parseFile(path: string): unknown {
   }
 }
 
-/** Whether a key or a value contains the Unicode replacement character. */
-function hasReplacementCharacter(yaml: string): boolean {
-  let has = false
+/** Returns the line of the first key or value in which invalid bytes were replaced. */
+function findDamagedValue(yaml: string): number | undefined {
+  let line: number | undefined
   visit(parseDocument(yaml), {
-    Scalar: (_, { value }) => {
-      has ||= typeof value === 'string' && value.includes('\uFFFD')
+    Scalar: (_, { value, range }) => {
+      if (typeof value !== 'string' || !value.includes(replacementCharacter)) return
+      line ??= yaml.slice(0, range?.[0]).split('\n').length
     },
   })
-  return has
+  return line
 }
 
 function withEnvironment(value: unknown, env: Environment): unknown {

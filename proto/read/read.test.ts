@@ -7,15 +7,14 @@ import * as fc from '#fast-check'
 import {
   readChoice,
   readDuration,
-  readIcalText,
   type Reading,
   readInteger,
   readJson,
   readMoment,
   readNumber,
-  readText,
   readTime,
 } from './index.ts'
+import { readIcalText, readText } from './text.ts'
 
 const valueOf = <T>(reading: Reading<T>): T => {
   assert.ok(reading.ok, JSON.stringify(reading))
@@ -205,7 +204,11 @@ describe('text', () => {
     assert.equal(valueOf(readText(bytes('Zürich', 'utf8'))), 'Zürich')
   })
 
-  test('what is no UTF-8 is refused with its place', () => {
-    refused(readText(bytes('a: 1\ncity: Zürich', 'latin1')), /byte 13 \(line 2\)/, /iconv/)
+  test('a calendar is unfolded first, since a fold may split a character', () => {
+    assert.equal(valueOf(readIcalText(bytes('Z\xc3\r\n \xbcrich', 'latin1'))), 'Zürich')
+  })
+
+  test('what is no UTF-8 is refused with a remedy', () => {
+    refused(readText(bytes('a: 1\ncity: Zürich', 'latin1')), /not UTF-8/, /iconv/)
   })
 })

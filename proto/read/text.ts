@@ -1,57 +1,79 @@
-// Decodes text files. The encoding is never guessed, because any bytes are valid Latin-1.
+// Turns a user's file into text, for the server, schedctl and the dashboard. A file is UTF-8, or
+// UTF-16 if its byte-order mark says so. No other encoding is guessed, because any bytes are valid
+// Latin-1, and a wrong guess would silently change names and payloads.
+//
+// index.ts does not export this module, so that the SDK does not depend on its package.
 
+import {
+  getBOMEncoding,
+  isomorphicDecode,
+  isomorphicEncode,
+  TextDecoder,
+} from '@exodus/bytes/encoding-lite.js'
 import { readAs, type Reading, unreadable } from './reading.ts'
 
-const utf8 = new TextDecoder('utf-8', { fatal: true })
+/** Thrown for bytes that are invalid in the file's encoding. */
+export class InvalidTextError extends Error {
+  override readonly name = 'InvalidTextError'
+  readonly howToFix = 'save it as UTF-8, or convert it: iconv -f cp1252 -t utf-8'
 
-/** Decodes UTF-8, or UTF-16 if a byte-order mark says so. The mark is removed. */
+  constructor() {
+    super('it is not UTF-8, or UTF-16 with a byte-order mark')
+  }
+}
+
+type Decode = (bytes: Uint8Array, options?: { readonly stream: boolean }) => string
+
+/** `start` is the beginning of the file, with its byte-order mark. Decoding removes the mark. */
+function createDecoder(start: Uint8Array, { fatal } = { fatal: true }): Decode {
+  const decoder = new TextDecoder(getBOMEncoding(start) ?? 'utf-8', { fatal })
+  return (bytes, options) => {
+    try {
+      return decoder.decode(bytes, options)
+    } catch {
+      throw new InvalidTextError()
+    }
+  }
+}
+
 export function readText(bytes: Uint8Array): Reading<string> {
-  const [first, second] = bytes
-  const isBigEndian = first === 0xfe && second === 0xff
-  if (isBigEndian || (first === 0xff && second === 0xfe)) {
-    return decodeStrictly(bytes, isBigEndian ? 'utf-16be' : 'utf-16le', 'UTF-16')
-  }
-  return decodeStrictly(bytes, 'utf-8', 'UTF-8')
-}
-
-function decodeStrictly(bytes: Uint8Array, encoding: string, name: string): Reading<string> {
   try {
-    const decoder = encoding === 'utf-8' ? utf8 : new TextDecoder(encoding, { fatal: true })
-    return readAs(decoder.decode(bytes))
-  } catch {
-    const at = name === 'UTF-8' ? findInvalidByte(bytes) : undefined
-    const where =
-      at === undefined ? '' : `: byte ${at + 1} (line ${findLineNumber(bytes, at)}) is not`
-    return unreadable(
-      `it is not ${name}${where}`,
-      'save it as UTF-8, or convert it: iconv -f latin1 -t utf-8',
-    )
+    return readAs(createDecoder(bytes)(bytes))
+  } catch (error) {
+    const { message, howToFix } = error as InvalidTextError
+    return unreadable(message, howToFix)
   }
 }
 
-/** The length of the longest valid UTF-8 prefix. */
-function findInvalidByte(bytes: Uint8Array): number {
-  let [good, bad] = [0, bytes.length]
-  while (bad - good > 1) {
-    const middle = (good + bad) >> 1
-    if (isUtf8Start(bytes.subarray(0, middle))) good = middle
-    else bad = middle
-  }
-  return good
+/** What {@link readDamagedText} puts in the place of invalid bytes. */
+export const replacementCharacter = '\uFFFD'
+
+/**
+ * Decodes a file in which invalid bytes may be harmless, such as a configuration with a Latin-1
+ * comment. The caller must refuse every value that contains {@link replacementCharacter}.
+ */
+export function readDamagedText(bytes: Uint8Array): string {
+  return createDecoder(bytes, { fatal: false })(bytes)
 }
 
-/** Returns whether the bytes are valid UTF-8, allowing an incomplete last character. */
-function isUtf8Start(bytes: Uint8Array): boolean {
-  try {
-    new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: true })
-    return true
-  } catch {
-    return false
-  }
-}
+const utf16MarkBytes = 2
 
-function findLineNumber(bytes: Uint8Array, at: number): number {
-  return bytes.subarray(0, at).filter((byte) => byte === 0x0a).length + 1
+/**
+ * Decodes a file of any size. At a chunk with invalid bytes, it throws {@link InvalidTextError},
+ * and yields nothing of that chunk.
+ */
+export async function* streamText(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
+  let decode: Decode | undefined
+  // A pipe may deliver the first byte of the mark alone.
+  let held: Uint8Array = new Uint8Array(0)
+  for await (const chunk of chunks) {
+    held = held.length === 0 ? chunk : Buffer.concat([held, chunk])
+    if (decode === undefined && held.length < utf16MarkBytes) continue
+    decode ??= createDecoder(held)
+    yield decode(held, { stream: true })
+    held = new Uint8Array(0)
+  }
+  yield (decode ?? createDecoder(held))(held)
 }
 
 /** Decodes an iCalendar file. RFC 5545 may fold a line inside a character, so it unfolds first. */
@@ -66,8 +88,5 @@ export function readIcalText(bytes: Uint8Array): Reading<string> {
 }
 
 function unfoldLines(bytes: Uint8Array): Uint8Array {
-  const text = Buffer.from(bytes)
-    .toString('latin1')
-    .replaceAll(/\r?\n[ \t]/g, '')
-  return Buffer.from(text, 'latin1')
+  return isomorphicEncode(isomorphicDecode(bytes).replaceAll(/\r?\n[ \t]/g, ''))
 }

@@ -46,6 +46,7 @@ function engineRule(height: number): FolderRule {
     'proto/field-list.ts',
     'proto/findings.ts',
     'proto/limits.ts',
+    'proto/read/text.ts',
     'engine/machine/index.ts',
     // The threads that send webhooks import this file directly, to avoid loading the state machine.
     'engine/machine/qualified-name.ts',
@@ -80,6 +81,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
       'proto/field-list.ts',
       'proto/findings.ts',
       'proto/read/index.ts',
+      'proto/read/text.ts',
       'engine/index.ts',
       'engine/kernel/free-ports.ts',
     ],

@@ -16,10 +16,10 @@ import {
   type JsonValue,
   putAt,
   readJson,
-  readText,
   toJson,
   valueAt,
 } from '#proto'
+import { readText } from '#proto/text'
 import { readTraceHeaders } from '../request/caller-trace.ts'
 import type { CallContext, Proof } from '../request/context.ts'
 import { propertiesOf } from '../request/method-table.ts'
