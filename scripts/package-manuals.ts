@@ -34,7 +34,7 @@ export async function writeManuals({ home, architecture }: Target): Promise<stri
     write(join(share, place), gzipSync(page, { level: 9 }))
   }
   const documents = join(share, 'doc', 'schedd')
-  const manual = globSync(['*.md', 'docs/**/*.{md,svg,png,json}'], { cwd: root })
+  const manual = globSync(['*.md', 'docs/**/*.{md,svg,png}'], { cwd: root })
   for (const file of manual) copy(join(root, file), join(documents, file))
   // Debian expects the licence in a file named "copyright".
   write(join(documents, 'copyright'), copyright(architecture))

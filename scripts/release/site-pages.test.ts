@@ -7,7 +7,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { root } from '../steps.ts'
-import { buildSidebar, convertPage, formatRedirect, markUnsearched } from './site-pages.ts'
+import { buildSidebar, convertPage, markUnsearched } from './site-pages.ts'
 
 const block = (head: string): string => `\`\`\`${head}\n<!-- [a](b.ts) -->\n\`\`\`\n`
 
@@ -28,7 +28,7 @@ test('every page keeps its blocks and headings, and loses its markers', () => {
   }
 })
 
-test('links, the sidebar and redirects lead to pages of the site', () => {
+test('links and the sidebar lead to pages of the site', () => {
   assert.equal(
     convertPage('docs/guides/jobs.md', '[`a`](../../STYLE.md#b) `c[d](e)`'),
     '[`a`](./../internals/style.md#b) `c[d](e)`',
@@ -37,8 +37,6 @@ test('links, the sidebar and redirects lead to pages of the site', () => {
   assert.deepEqual(buildSidebar('docs/README.md', index), [
     { text: 'Use', items: [{ text: 'Jobs', link: '/guides/jobs' }] },
   ])
-  assert.match(formatRedirect('guides/a.md', 'concepts.md#b'), /href="\.\.\/concepts\.html#b"/)
-  assert.match(formatRedirect('guides/a.md', '../CHANGELOG.md'), /href="\.\.\/changelog\.html"/)
 })
 
 test("the book for contributors is outside the manual's sidebar and search", () => {

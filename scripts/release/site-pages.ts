@@ -103,16 +103,3 @@ export function buildSidebar(path: string, index: string): SidebarGroup[] {
 export function markUnsearched(place: string, text: string): string {
   return /^(internals\/|changelog\.md$)/.test(place) ? `---\nsearch: false\n---\n\n${text}` : text
 }
-
-/** Returns a page that sends the browser on. Both paths are those of docs/moved.json. */
-export function formatRedirect(from: string, to: string): string {
-  const [file = '', anchor] = join('docs', to).split('#')
-  const onSite = findSitePath(file)
-  const page = relative(dirname(from), onSite ?? 'contents.md').replace(/\.md$/, '.html')
-  const hash = anchor === undefined ? '' : `#${anchor}`
-  return `<!doctype html>
-<html lang="en"><meta charset="utf-8"><title>This page has moved</title>
-<script>location.replace('${page}' + (location.hash || '${hash}'))</script>
-<a href="${page}${hash}">This page has moved.</a></html>
-`
-}

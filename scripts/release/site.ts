@@ -4,14 +4,13 @@
 import { globSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeJson } from '../build-libraries.ts'
-import { copy, dist, readJson, step, version, write } from '../package-files.ts'
+import { copy, dist, step, version, write } from '../package-files.ts'
 import { publicUrl } from '../public-url.ts'
 import { root, type Step } from '../steps.ts'
 import {
   buildSidebar,
   convertPage,
   findSitePath,
-  formatRedirect,
   includePrograms,
   markUnsearched,
   renamedPages,
@@ -34,12 +33,11 @@ export function siteSteps(base: string): Step[] {
 }
 
 async function buildManual(base: string): Promise<string> {
-  const moved = readJson(join(root, 'docs/moved.json')) as Record<string, string>
   const read = (path: string): string => readFileSync(join(root, path), 'utf8')
   rmSync(staging, { recursive: true, force: true })
   for (const path of globSync(['docs/**', ...Object.keys(renamedPages)], { cwd: root })) {
     const place = findSitePath(path)
-    if (place === undefined || place in moved) continue
+    if (place === undefined) continue
     if (path.endsWith('.md')) {
       const page = convertPage(path, includePrograms(read(path), read))
       write(join(staging, place), markUnsearched(place, page))
@@ -53,9 +51,6 @@ async function buildManual(base: string): Promise<string> {
   const settings = { base: join('/', base, '/'), outDir: siteFolder, publicUrl, sidebar, version }
   writeJson(join(staging, 'settings.json'), settings)
   await runNodeTool('vitepress', ['build', toolsFolder])
-  for (const [from, to] of Object.entries(moved)) {
-    write(join(siteFolder, from.replace(/\.md$/, '.html')), formatRedirect(from, to))
-  }
   return `${globSync('**/*.md', { cwd: staging }).length} pages`
 }
 

@@ -113,7 +113,6 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
   'scripts/': { mayImport: [], outside: true },
   'scripts/pages/': everything,
   'clients/go/': { mayImport: ['proto/index.ts'], outside: true },
-  'docs/': everything,
   'bench/': everything,
   'test-cluster/': everything,
   '': { mayImport: ['scripts/', 'base/'], outside: true },
@@ -123,7 +122,7 @@ const folders = Object.keys(importTable).sort((a, b) => b.length - a.length)
 
 // These folders may import other folders by relative paths. The SDK has to, because it is installed
 // without the root package and its subpath imports.
-const relativeAcrossFolders = ['sdk/', 'test-cluster/', 'bench/', 'docs/', 'scripts/pages/', '']
+const relativeAcrossFolders = ['sdk/', 'test-cluster/', 'bench/', 'scripts/pages/', '']
 
 export function folderOf(path: string): string {
   return folders.find((folder) => path.startsWith(folder)) ?? ''

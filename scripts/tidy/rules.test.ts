@@ -130,8 +130,8 @@ describe('the graph', () => {
     assert.deepEqual(findFolderCycles(treeOf({ ...files, 'cli/main.ts': importer })), [])
   })
   test('two folders that may import everything must not import each other', () => {
-    const oneWay = { 'docs/a.ts': "import { b } from '../test-cluster/rig/b.ts'" }
-    const back = { 'test-cluster/interfaces/manual/c.ts': "import { d } from '../../docs/d.ts'" }
+    const oneWay = { 'bench/a.ts': "import { b } from '../test-cluster/rig/b.ts'" }
+    const back = { 'test-cluster/rig/c.ts': "import { d } from '../../bench/d.ts'" }
     assert.deepEqual(findLayerCycles(treeOf(oneWay)), [])
     assert.equal(findLayerCycles(treeOf({ ...oneWay, ...back })).length, 1)
   })

@@ -1,6 +1,6 @@
 // Reads the site that `npm run site` has built in a browser. A failure means that a reader cannot
-// find an answer, choose a language or follow an old link. The workflow for releases runs this
-// file, because building the site would add over a minute to every run of CI.
+// find an answer or choose a language. The workflow for releases runs this file,
+// because building the site would add over a minute to every run of CI.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -67,11 +67,6 @@ test('the site', async (t) => {
     assert.deepEqual(await page.locator('.tabs label').allTextContents(), ['Node', 'Python', 'Go'])
   })
 
-  await t.test("the changelog's former address keeps its heading", async () => {
-    await page.goto(`${site}reference/changes.html#090`, { waitUntil: 'commit' })
-    await page.waitForURL(`${site}changelog.html#090`)
-  })
-
   await t.test('the book for contributors has a sidebar of its own', async () => {
     const countLinks = (part: string) => page.locator(`.VPSidebar a[href*="${part}"]`).count()
     await page.goto(`${site}internals/index.html`)
@@ -80,9 +75,8 @@ test('the site', async (t) => {
     assert.deepEqual([await countLinks('/guides/jobs'), await countLinks('/internals/')], [1, 0])
   })
 
-  await t.test('a moved page redirects, and diagrams are drawn', async () => {
-    await page.goto(`${site}guides/choosing.html`, { waitUntil: 'commit' })
-    await page.waitForURL(`${site}concepts.html#avoid-duplicates`)
+  await t.test('diagrams are drawn', async () => {
+    await page.goto(`${site}concepts.html`)
     await page.locator('.diagram svg').nth(1).waitFor()
   })
 

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { version } from '#engine/kernel/version'
-import { manualPages, root } from '../test-cluster/interfaces/manual/page.ts'
+import { manualPages, root } from './page.ts'
 
 /** Finds versions of schedd and feature levels, but not the parts of an IP address. */
 const findVersions = (text: string): string[] =>

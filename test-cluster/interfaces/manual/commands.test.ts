@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
-import { createProgram } from '../cli/whole-program.ts'
-import { manualPages, root } from '../test-cluster/interfaces/manual/page.ts'
+import { createProgram } from '../../../cli/whole-program.ts'
+import { manualPages, root } from './page.ts'
 
 const program = createProgram()
 

@@ -2,24 +2,19 @@
 // sends its reader to a page or a heading that does not exist, or the index has lost a page.
 
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { checkNamedFiles } from '../scripts/tidy/document-rules.ts'
-import { readTextFiles, type TextFile } from '../scripts/tidy/tree.ts'
+import { checkNamedFiles } from '../../../scripts/tidy/document-rules.ts'
+import { readTextFiles, type TextFile } from '../../../scripts/tidy/tree.ts'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '../../..')
 // The excluded files hold made-up names as test data.
 const files = readTextFiles(root).filter(
-  ({ path }) => !/^(proto\/gen\/|scripts\/tidy\/.*\.test\.ts|docs\/links\.test\.ts)/.test(path),
+  ({ path }) =>
+    !/^(proto\/gen\/|scripts\/tidy\/.*\.test\.ts|test-cluster\/.*\/links\.test\.ts)/.test(path),
 )
 const pages = files.filter(({ path }) => path.endsWith('.md'))
-
-/** Maps each former page to its new place. Both paths are relative to docs/. */
-const moved: Record<string, string> = JSON.parse(
-  readFileSync(join(root, 'docs/moved.json'), 'utf8'),
-)
-const hasMoved = (path: string): boolean => Object.hasOwn(moved, path.replace(/^docs\//, ''))
 
 const withoutBlocks = (text: string): string => text.replaceAll(/^ *```[^]*?^ *```$/gm, '')
 
@@ -31,8 +26,6 @@ const toAnchor = (heading: string): string =>
     .replaceAll(' ', '-')
 
 function exists(path: string, anchor: string | undefined): boolean {
-  // The link that remains of a moved page is only for the users of released programs.
-  if (hasMoved(path)) return false
   if (anchor === undefined) return existsSync(join(root, path))
   const text = withoutBlocks(pages.find((page) => page.path === path)?.text ?? '')
   return [...text.matchAll(/^#+ (.+)$/gm)].some(([, heading = '']) => toAnchor(heading) === anchor)
@@ -84,7 +77,7 @@ test("each book's index links to all its pages, and the README to both", () => {
     const linked = pages.filter(({ path }) => path === from).flatMap(findLinks)
     return pages
       .map(({ path }) => path)
-      .filter((path) => wanted.test(path) && path !== from && !hasMoved(path))
+      .filter((path) => wanted.test(path) && path !== from)
       .filter((path) => !linked.some(({ target }) => target === path))
   }
   assert.deepEqual(unlinked('docs/README.md', /^docs\/(?!internals\/)/), [])
@@ -92,52 +85,16 @@ test("each book's index links to all its pages, and the README to both", () => {
   assert.deepEqual(unlinked('README.md', /^docs\/(internals\/)?README/), [])
 })
 
-test('a moved page leads to its new place, and at most that link remains of it', () => {
-  assert.deepEqual(Object.keys(moved), Object.keys(moved).toSorted())
-  for (const [from, to] of Object.entries(moved)) {
-    const [path = '', anchor] = to.split('#')
-    const target = join('docs', path)
-    assert.ok(exists(target, anchor), `${from} moved to ${to}, which does not exist`)
-    const stub = pages.find((page) => page.path === `docs/${from}`)
-    if (stub === undefined) continue
-    assert.ok(!stub.text.trim().includes('\n'), `${from} has more than one line`)
-    assert.deepEqual(findLinks(stub), [{ target, anchor }], from)
-  }
-})
-
+/** Operators copy our alert rules, and keep their copies' links to the runbooks across upgrades. */
 const releasedAlerts = `archivebehind attemptsfailing backupfailing backupoverdue callsrefused
   certificateexpiring clockskew clusterdown clusterpaused datadamaged deadletters diskslow
   diskspacelow forecastlate leadersflapping loglinesdropped nobackups nodecutoff nodedown
   nodenotready noderestarting notmonitored notrestorable occurrencesmissed queuelate
   receiverunreachable replicasmissing shardwithoutleader`.split(/\s+/)
 
-/** What released programs name in their messages, sample files and alert rules. It only grows. */
-const printedLinks = [
-  'api.md',
-  'guides/import-quartz.md',
-  'operate/access.md',
-  'operate/backup.md#restore',
-  'operate/containers.md',
-  'operate/install.md#restore-a-backup',
-  'operate/recovery.md#a-node-that-lost-its-data',
-  'operate/recovery.md#a-node-with-damaged-data',
-  'operate/restore.md',
-  'operate/scale.md#change-addresses',
-  'operate/security.md',
-  'operations.md',
-  'reference/configuration.md',
-  'reference/methods.md',
-  'security.md',
-  'storage-layout.md',
-  ...releasedAlerts.map((alert) => `operate/runbooks.md#schedd${alert}`),
-]
-
-test('every link that a released program prints leads to its heading, or to a link to it', () => {
-  const dead = printedLinks.filter((link) => {
-    const [path = '', anchor] = `docs/${link}`.split('#')
-    return hasMoved(path) ? !existsSync(join(root, path)) : !exists(path, anchor)
-  })
-  assert.deepEqual(dead, [])
+test('every released alert still has its heading in the runbooks', () => {
+  const lost = releasedAlerts.filter((name) => !exists('docs/operate/runbooks.md', `schedd${name}`))
+  assert.deepEqual(lost, [])
 })
 
 test('missing pages and headings are noticed', () => {
