@@ -8,7 +8,6 @@ test('blocks count by their own size, and by the transfer size only if that is u
   for (const sizes of [
     { bsize: 1 << 20, frsize: 512 },
     { bsize: 512, frsize: 0 },
-    { bsize: 512 },
   ]) {
     const volume = toVolume({ blocks: 10, bavail: 2, ...sizes })
     assert.deepEqual(volume, { freeBytes: 1_024, totalBytes: 5_120 })

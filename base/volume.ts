@@ -11,8 +11,8 @@ interface BlockCounts {
   readonly bavail: number
   /** The preferred size of a transfer. On virtiofs, it is 256 times the size of a block. */
   readonly bsize: number
-  /** The size of the blocks that are counted. Early releases of Node 24 do not report it. */
-  readonly frsize?: number
+  /** The size of the blocks that are counted. Some file systems report 0. */
+  readonly frsize: number
 }
 
 export function toVolume({ blocks, bavail, bsize, frsize }: BlockCounts): Volume {

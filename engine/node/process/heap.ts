@@ -53,12 +53,6 @@ export function tuneHeap(): void {
   // V8 allocates objects directly in the old generation if it expects them to live long. It wrongly
   // expects that of the temporary objects for writing records.
   setFlagsFromString('--no-allocation-site-pretenuring')
-  // An idle V8 would unmap its free pages one by one, and pause all threads each time. After a
-  // burst of gigabytes, that can last long enough to cause elections. Node 26 no longer has the flag,
-  // and pauses once for a few tenths of a second for each GiB. We accept that, because the only
-  // other choice is never to collect an idle node's garbage.
-  if (!plan.isFrugal && process.versions.node.startsWith('24.'))
-    setFlagsFromString('--no-memory-reducer-favors-memory')
   setFlagsFromString(`--minor-gc-task-trigger=${chooseScavengeTrigger(plan)}`)
   setFlagsFromString(`--heap-growing-percent=${chooseHeapGrowth(plan)}`)
   if (availableParallelism() / plan.nodesOnMachine < ampleCores) restrainHelperThreads()
