@@ -42,8 +42,7 @@ type Variables = Readonly<Record<string, string>>
  * packages and none of the other files that git ignores.
  */
 export function builtProgram(): Promise<string> {
-  const part = process.env['SCHEDD_FETCH'] === '0' ? 'dist-without-downloads' : 'dist'
-  return buildOnce(part, async (folder) => {
+  return buildOnce('dist', async (folder) => {
     const clone = fs.mkdtempSync(join(tmpdir(), 'schedd-clone-'))
     try {
       await run(['bash', '--norc', '-e', '-o', 'pipefail', '-c', prepareClone], { clone, folder })
@@ -53,10 +52,7 @@ export function builtProgram(): Promise<string> {
   })
 }
 
-/**
- * The packages are linked, or copied if the clone is on another file system. `prepare` downloads a
- * Node, and must succeed without it if downloads are forbidden.
- */
+/** The packages are linked, or copied if the clone is on another file system. */
 const prepareClone = `
   git ls-files -z --cached --others --exclude-standard |
     tar -c --null --ignore-failed-read -T - | tar -x -C "$clone"
@@ -65,7 +61,6 @@ const prepareClone = `
   cp -a $link node_modules/{*,.bin} "$clone/node_modules"
   cp node_modules/.package-lock.json "$clone/node_modules"
   cd "$clone"
-  if [ "$SCHEDD_FETCH" = 0 ]; then export npm_config_offline=true; fi
   NODE_COMPILE_CACHE="$clone/node_modules/.cache" npm run prepare --prefix "$clone"
   mv dist/* "$folder"`
 

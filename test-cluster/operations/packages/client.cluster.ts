@@ -1,6 +1,6 @@
 // Tests the client's npm package. A failure means that the installed client has grown, or does not
-// work in an application: on one of the supported Nodes, as one kind of module, with one of
-// TypeScript's resolutions, in a bundle, or with the application's own copy of grpc-js.
+// work in an application: as one kind of module, with one of TypeScript's resolutions,
+// in a bundle, or with the application's own copy of grpc-js.
 
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
@@ -21,7 +21,7 @@ import { installed } from '#test-cluster/rig/servers/installed'
 import { orSkip } from '#test-cluster/rig/servers/missing-tool'
 import { Application, canInstall } from './application.ts'
 import { root, tarball, withBuild } from './built.ts'
-import { assertRunsTasks, assertTypeChecks, runtimes } from './installed.ts'
+import { assertRunsTasks, assertTypeChecks, loadBuild, moduleKinds } from './installed.ts'
 
 const name = '@schedd/client'
 /** This is a third of the installed size of 0.5.0. */
@@ -77,11 +77,11 @@ async function assertBundlesRun(application: Application, endpoint: string): Pro
   }
   const env = { SCHEDD_ENDPOINTS: endpoint }
   const assertRunsInProcess = async (file: string, more = {}): Promise<void> => {
-    const output = await application.run(['node', file, 'processes'], { env, ...more })
+    const output = await application.run(['node', file, 'processes'], { env: { ...env, ...more } })
     assert.equal(output, 'hi Ada\n', file)
   }
   await assertRunsInProcess('main.mjs')
-  await assertRunsInProcess('main.cjs', { node: 20 })
+  await assertRunsInProcess('main.cjs', loadBuild('cjs').env)
   rmSync(join(application.folder, 'node_modules'), { recursive: true })
   for (const { outfile } of bundles) {
     assert.equal(await application.run(['node', outfile], { env }), 'hello Ada\n', outfile)
@@ -164,25 +164,29 @@ test("an application installs the client's tarball", withBuild, async (t) => {
   const cluster = await clusterFor(t, { nodes: 1, shards: 2 })
   await cluster.start()
   const [endpoint = ''] = cluster.endpoints
-  for (const { node, kind } of runtimes) {
-    await t.test(`main.${kind} runs a task on Node ${node}`, () =>
-      assertRunsTasks(application, { name, node, kind, endpoint }),
+  for (const kind of moduleKinds) {
+    await t.test(`main.${kind} runs a task`, () =>
+      assertRunsTasks(application, { name, kind, endpoint }),
     )
   }
 
-  await t.test('a Node that can require an ES module loads the client once', async () => {
-    const script = `
+  await t.test(
+    'require and import load the same copy, unless ES modules cannot be required',
+    async () => {
+      const script = `
       const { Worker } = require('${name}')
       import('${name}').then((imported) => console.log(imported.Worker === Worker))`
-    assert.equal(await application.run(['node', '-e', script], { node: 22 }), 'true\n')
-  })
+      assert.equal(await application.run(['node', '-e', script]), 'true\n')
+      assert.equal(await application.run(['node', '-e', script], loadBuild('cjs')), 'false\n')
+    },
+  )
 
   await t.test('it runs from a bundle, without its package, and also in job processes', () =>
     assertBundlesRun(application, endpoint),
   )
   await cluster.killAll()
 
-  await application.install('typescript@5.9.3', '@types/node@20.19.9')
+  await application.install('typescript@5.9.3', '@types/node@26.6.13')
   // The other files of this folder compile with nodenext.
   for (const moduleResolution of ['node16', 'bundler'] as const) {
     await t.test(`TypeScript finds the types with ${moduleResolution}`, () =>

@@ -112,7 +112,7 @@ async function startNode(t: TestContext, application: Application) {
       SCHEDD_ENDPOINTS: cluster.endpoints[0] ?? '',
       NEXT_TELEMETRY_DISABLED: '1',
     }
-    const started = await application.start(command, { node: 22, env })
+    const started = await application.start(command, { env })
     const url = `http://127.0.0.1:${port}`
     const answers = () => fetch(url).then((response) => response.blob(), String)
     await eventually(command.join(' '), answers, patient).catch(() => started.says(/listening/))
@@ -200,7 +200,7 @@ test("the guide's applications work in their frameworks", withBuild, async (t) =
       }
       application.write('site/next.config.mjs', `export default ${JSON.stringify(nextConfig)}`)
       const [next, env] = ['site/node_modules/next/dist/bin/next', { NEXT_TELEMETRY_DISABLED: '1' }]
-      await application.run([next, 'build', 'site'], { node: 22, env })
+      await application.run([next, 'build', 'site'], { env })
       const options = { module: 'preserve', skipLibCheck: true, noEmit: true }
       await application.compile(['site/.next/types/validator.ts'], options)
       const server = await serve([next, 'start', 'site', '--hostname', '127.0.0.1'])

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { freePortRange } from '#test-cluster/rig/port-range'
-import type { Application, NodeMajor, Started } from './application.ts'
+import type { Application, RunOptions, Started } from './application.ts'
 
 const subpaths = ['receiver', 'hono', 'nestjs', 'next']
 
@@ -11,14 +11,11 @@ export interface DevCluster extends Started {
 }
 
 /** Starts `npx schedd dev`, and checks that it serves the dashboard and openapi.json. */
-export async function startDev(
-  application: Application,
-  node: NodeMajor = 20,
-): Promise<DevCluster> {
+export async function startDev(application: Application): Promise<DevCluster> {
   // A node needs three consecutive ports, which `freePorts` returns unless one of them is in use.
   const ports = await freePortRange(3)
   const command = ['npx', '--no', 'schedd', 'dev', '--nodes', '1', '--port', `${ports[0]}`]
-  const started = await application.start(command, { node })
+  const started = await application.start(command)
   const output = await started.says(/Ctrl-C stops everything/)
   const dashboard = /dashboard (\S+)/.exec(output)?.[1] ?? ''
   const page = await (await fetch(dashboard)).text()
@@ -32,11 +29,6 @@ export async function startDev(
   return { ...started, endpoint: /grpc (\S+)/.exec(output)?.[1] ?? '' }
 }
 
-/** Asserts that the Node bundled with the server does not replace the application's own Node. */
-export async function assertKeepsOwnNode(application: Application): Promise<void> {
-  assert.match(await application.run(['npm', 'exec', '-c', 'node --version']), /^v20\./)
-}
-
 const program = `
 async function main() {
   const client = new SchedulerClient({ endpoints: [process.argv[2]] })
@@ -47,23 +39,23 @@ async function main() {
   const { taskId } = await client.createTask({ worker: { handler }, payload: { name: 'Ada' } })
   const { state } = await client.waitTask(taskId)
   const error = await client.getTask('missing').catch((thrown) => thrown)
-  console.log(process.versions.node.split('.')[0], state, error instanceof SchedulerError)
+  console.log(state, error instanceof SchedulerError)
   await worker.stop()
   client.close()
 }
 main()`
 
-/** The extension of an ES module or of a CommonJS module. */
-export type ModuleKind = 'mjs' | 'cjs'
+/** The extensions of an ES module and of a CommonJS module. */
+export const moduleKinds = ['mjs', 'cjs'] as const
+export type ModuleKind = (typeof moduleKinds)[number]
 
-/** Only Node 20 loads the CommonJS build. Later versions load the ES modules for `require` too. */
-export const runtimes = [
-  { node: 20, kind: 'mjs' },
-  { node: 20, kind: 'cjs' },
-  { node: 22, kind: 'cjs' },
-  { node: 24, kind: 'mjs' },
-  { node: 26, kind: 'mjs' },
-] as const
+/**
+ * Makes a program load our build of its own kind. Node would give `require` the ES modules too, so
+ * the CommonJS build, which Jest loads, would otherwise go untested.
+ */
+export function loadBuild(kind: ModuleKind): RunOptions {
+  return kind === 'cjs' ? { env: { NODE_OPTIONS: '--no-require-module' } } : {}
+}
 
 /** Builds the statements that load each module's names. */
 export function formatImports(modules: Readonly<Record<string, string>>, kind: ModuleKind): string {
@@ -76,14 +68,14 @@ export function formatImports(modules: Readonly<Record<string, string>>, kind: M
 /** Loads all modules of the client, and runs a task through a worker. */
 export async function assertRunsTasks(
   application: Application,
-  options: { name: string; node: NodeMajor; kind: ModuleKind; endpoint: string },
+  options: { name: string; kind: ModuleKind; endpoint: string },
 ): Promise<void> {
-  const { name, node, kind, endpoint } = options
+  const { name, kind, endpoint } = options
   const others = Object.fromEntries(subpaths.map((path) => [`${name}/${path}`, '{}']))
   const modules = { ...others, [name]: '{ SchedulerClient, SchedulerError, Worker }' }
   application.write(`main.${kind}`, formatImports(modules, kind) + program)
-  const output = await application.run(['node', `main.${kind}`, endpoint], { node })
-  assert.equal(output, `${node} COMPLETED true\n`)
+  const output = await application.run(['node', `main.${kind}`, endpoint], loadBuild(kind))
+  assert.equal(output, 'COMPLETED true\n')
 }
 
 const buildTypedSource = (name: string): string => `

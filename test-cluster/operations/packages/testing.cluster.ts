@@ -1,6 +1,5 @@
 // Tests the test kit's npm package. A failure means that the tarball of @schedd/testing does not
-// work in an application: on one of the supported Nodes, as one kind of module, or with the guide's
-// examples for a test framework.
+// work in an application: as one kind of module, or with the guide's examples for a test framework.
 
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
@@ -10,7 +9,8 @@ import { parsePage } from '#test-cluster/interfaces/manual/page'
 import { orSkip } from '#test-cluster/rig/servers/missing-tool'
 import { Application, canInstall } from './application.ts'
 import { allPackages, root, tarball, withBuild } from './built.ts'
-import { formatImports, runtimes } from './installed.ts'
+import { formatImports, loadBuild, moduleKinds } from './installed.ts'
+import { assertRefusesOlderNode } from './older-node.ts'
 
 /** A process that a closed cluster keeps alive never ends, and so fails the test. */
 const program = `
@@ -29,7 +29,7 @@ async function main() {
   const { reason } = await client.getDeadLetter('w')
   const error = await client.getTask('missing').catch((thrown) => thrown)
   const { status } = await fetch(schedd.url + '/v1/openapi.json')
-  console.log(count, reason, error instanceof SchedulerError, status, 'withResolvers' in Promise)
+  console.log(count, reason, error instanceof SchedulerError, status)
   await schedd.close()
 }
 main()`
@@ -90,11 +90,11 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
     assert.deepEqual(globSync(native, { cwd: application.folder }), [])
   })
 
-  for (const { node, kind } of runtimes) {
-    await t.test(`main.${kind} runs a cluster on Node ${node}, which adds no global`, async () => {
+  for (const kind of moduleKinds) {
+    await t.test(`main.${kind} runs a cluster`, async () => {
       application.write(`main.${kind}`, formatImports(imported, kind) + program)
-      const output = await application.run(['node', `main.${kind}`], { node })
-      assert.equal(output, `5 MAX_ATTEMPTS true 200 ${node > 20}\n`)
+      const output = await application.run(['node', `main.${kind}`], loadBuild(kind))
+      assert.equal(output, '5 MAX_ATTEMPTS true 200\n')
     })
   }
 
@@ -104,22 +104,23 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
     assert.equal((await fetch(`${url}/v1/testing/clock`)).status, 200)
   })
 
+  await t.test('its server refuses an older Node', (t) =>
+    assertRefusesOlderNode(t, application.folder, [['node_modules/.bin/schedd-testing', '--help']]),
+  )
+
   await application.install('jest@30.5.2', 'vitest@5.1.2')
   application.link('@types/node', 'zod')
   const guide = parsePage(readFileSync(join(root, 'docs/guides/testing.md'), 'utf8'))
   for (const step of guide.steps) if (step.type === 'file') application.write(step.name, step.code)
   application.write('warning.jest.test.js', fakesEverything)
   const frameworks = [
-    { node: 20, command: ['node', '--test', 'reports.test.mjs'] },
-    { node: 20, command: ['node_modules/.bin/jest', '--testTimeout=120000', '-i', 'jest.test'] },
-    {
-      node: 22,
-      command: ['node_modules/.bin/vitest', 'run', '--testTimeout=120000', 'vitest.test'],
-    },
-  ] as const
-  for (const { node, command } of frameworks) {
+    ['node', '--test', 'reports.test.mjs'],
+    ['node_modules/.bin/jest', '--testTimeout=120000', '-i', 'jest.test'],
+    ['node_modules/.bin/vitest', 'run', '--testTimeout=120000', 'vitest.test'],
+  ]
+  for (const command of frameworks) {
     await t.test(`the guide's test passes in ${command[0]}`, async () => {
-      await application.run(command, { node })
+      await application.run(command)
     })
   }
 
@@ -137,7 +138,7 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
         './billing.cjs': '{ billing }',
       }
       application.write('bill.cjs', formatImports(needs, 'cjs') + billingProgram)
-      const output = await application.run(['node', 'bill.cjs'])
+      const output = await application.run(['node', 'bill.cjs'], loadBuild('cjs'))
       assert.equal(output, '02-01 reminded\n03-18 no funds\ntrue MAX_ATTEMPTS\n')
     },
   )
