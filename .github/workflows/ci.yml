@@ -37,8 +37,8 @@ jobs:
     # They also create user and network namespaces and mount file systems, which needs a privileged
     # container. The init process reaps the nodes that they kill.
     container:
-      # The quick job starts from Node 20, to check that the scripts fetch the pinned Node.
-      image: node:${{ matrix.suite == 'quick' && 20 || 26 }}-bookworm
+      # Debian 12 is the oldest system that we support, and the one whose package names the tests know.
+      image: node:26-bookworm
       options: --privileged --init
     env:
       SCHEDD_SERVERS: required

@@ -16,7 +16,8 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    # The image takes its system files from the Debian on which it is built.
+    # The image takes its system files, and the other packages their spare libatomic, from the Debian
+    # on which they are built. That is the oldest that we support, so that the library loads on all.
     container: node:26-bookworm
     env:
       SCHEDD_PUBLIC_URL: ${{ github.server_url }}/${{ github.repository }}
@@ -30,7 +31,15 @@ jobs:
       - name: Install the tools that the release does not fetch
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends binutils-aarch64-linux-gnu python3-venv umoci
+          apt-get install --yes --no-install-recommends binutils-aarch64-linux-gnu umoci
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Install the Python that imports the client for its reference
+        run: |
+          micromamba create --yes --quiet --prefix /opt/python --override-channels -c conda-forge "python=$(cat .python-version)" pip
+          echo /opt/python/bin >>"$GITHUB_PATH"
       - run: npm run release -- ${TAG:+--tag "$TAG"}
       - name: Run the packages with the Node from its own archive
         run: npm test -- packages/package.cluster

@@ -19,7 +19,7 @@ export async function runNodeTool(name: string, args: readonly string[]): Promis
 export async function runPython(args: readonly string[]): Promise<string> {
   const python = join(pythonEnvironment, 'bin/python')
   await installOnce('requirements.txt', pythonEnvironment, async (list) => {
-    await runTool('python3', ['-m', 'venv', '--clear', pythonEnvironment], 'python3-venv')
+    await runTool('python3', ['-m', 'venv', '--clear', pythonEnvironment])
     await runTool(python, ['-m', 'pip', 'install', '--quiet', '--no-compile', '-r', list])
   })
   return await runTool(python, ['-B', ...args])
