@@ -133,7 +133,7 @@ test('--skip-compensated reaches the node with a filter, and is refused with ids
     ListDeadLetters: { deadLetters: [{ task: task('a'), mayHaveCompensated: true }] },
     RedriveDeadLetters: { operation },
     BulkRerunTasks: { operation },
-    GetShardMap: { featureLevel: 15 },
+    GetShardMap: { featureLevel: 16 },
   }
   assert.match((await run(['dlq', 'redrive', '--all'])).stderr, /warning: 1 that took steps/)
   for (const words of ['dlq redrive', 'task rerun']) {
@@ -189,12 +189,10 @@ test('queue purge refuses a --max that is not a number', async () => {
   assert.deepEqual([ran.code, methods()], [exitCodes.usage, []])
 })
 
-test('a node that would ignore a condition on the payload, or a new policy, is not sent it', async () => {
-  node.answers = { GetShardMap: {}, BulkCancelTasks: { operation }, RedriveDeadLetter: {} }
-  for (const line of ['task cancel --payload-field user=a', 'dlq redrive a --attempt-timeout 1m']) {
-    const { code, stderr } = await run(line.split(' '))
-    assert.notEqual(code, exitCodes.ok)
-    assert.match(stderr, /needs schedd 0\.9\.0/)
-    assert.doesNotMatch(methods().join(), /Cancel|Redrive/)
-  }
+test('a node that would ignore a condition on the payload is not sent it', async () => {
+  node.answers = { GetShardMap: {}, BulkCancelTasks: { operation } }
+  const { code, stderr } = await run(['task', 'cancel', '--payload-field', 'user=a'])
+  assert.notEqual(code, exitCodes.ok)
+  assert.match(stderr, /needs schedd 0\.12\.0/)
+  assert.doesNotMatch(methods().join(), /Cancel/)
 })

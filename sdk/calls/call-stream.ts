@@ -1,7 +1,7 @@
 // Carries a connection's frequent calls on a StreamCalls stream, which saves the cost of an HTTP/2
 // request for each. The stream is only a shortcut: whatever it cannot take goes as a unary call.
 //   CLIENT-27. No call waits for a stream. A stream is used only after the node has greeted it, so
-//       older nodes, and proxies that cannot stream, keep getting unary calls.
+//       calls through a proxy that cannot stream stay unary.
 
 import { type ClientDuplexStream, Metadata, status, type StatusObject } from '@grpc/grpc-js'
 import {

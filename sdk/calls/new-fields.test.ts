@@ -1,31 +1,24 @@
-// Tests which requests are kept from older nodes. A failure means that such a node stores a
-// schedule for the last working day, but does not move its runs.
+// Tests which requests are kept from old clusters. A failure means that such a cluster drops a
+// condition of a bulk cancel, and so cancels more than it was asked to.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { assertFieldIsKnown, findNewField } from './new-fields.ts'
+import { SchedulerClient } from '../client.ts'
+import { FakeNode } from '../testing/fake-node.ts'
 
-test('the mode PREVIOUS_DAY needs 0.10.0, wherever a request has it', () => {
-  const schedule = { spec: { calendars: [{ mode: 'CALENDAR_MODE_PREVIOUS_DAY' as const }] } }
-  const requests = [
-    schedule,
-    { schedule },
-    { schedules: [{}, schedule] },
-    { resources: [{ schedule }] },
-  ]
-  for (const request of requests) {
-    const field = findNewField(request) ?? ''
-    assert.throws(() => assertFieldIsKnown(field, 13), /PREVIOUS_DAY needs schedd 0\.10\.0/)
-    assertFieldIsKnown(field, 14)
-  }
-  assert.equal(
-    findNewField({ spec: { calendars: [{ mode: 'CALENDAR_MODE_NEXT_DAY' }] } }),
-    undefined,
-  )
-})
-
-test('a filter for snoozed tasks needs 0.11.0, or it would select failed ones too', () => {
-  const field = findNewField({ filter: { retryingKinds: ['RETRYING_KIND_SNOOZED'] } }) ?? ''
-  assert.throws(() => assertFieldIsKnown(field, 14), /retrying_kinds needs schedd 0\.11\.0/)
-  assertFieldIsKnown(field, 15)
+test('a narrowing filter is sent only to a cluster that is known to apply it', async (t) => {
+  const node = await new FakeNode().start()
+  t.after(() => node.stop())
+  using client = new SchedulerClient({ endpoints: [node.address] })
+  const narrow = { filter: { retryingKinds: ['RETRYING_KIND_SNOOZED' as const] } }
+  node.answers = { GetShardMap: { featureLevel: 15 }, BulkCancelTasks: {} }
+  await assert.rejects(client.call('BulkCancelTasks', narrow), {
+    code: 'UPGRADE_NOT_FINALIZED',
+    message: /^filter\.retrying_kinds needs schedd 0\.12\.0/,
+  })
+  assert.equal(node.calls.length, 0)
+  await client.call('BulkCancelTasks', { filter: { labelSelector: 'a=b' } })
+  node.answers['GetShardMap'] = { featureLevel: 16 }
+  await client.call('BulkCancelTasks', narrow)
+  assert.equal(node.calls.length, 2)
 })

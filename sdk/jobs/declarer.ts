@@ -95,16 +95,11 @@ export class Declarer {
         ]
       }),
     ]
-    if (!answer.knowsJobs) lines.push(['INFO', withoutJobs])
     for (const [level, text] of lines) if (!this.previousLogLines.has(text)) log(level, text)
     this.previousLogLines = new Set(lines.map(([, text]) => text))
     return { changes, deferred }
   }
 }
-
-const withoutJobs =
-  'the cluster does not know jobs until its upgrade to 0.7.0 is finalized: a task has only the ' +
-  'options that its producer gives it, and a change that waits needs another declaration'
 
 type Line = readonly [LogLevel, string]
 

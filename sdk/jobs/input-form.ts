@@ -37,7 +37,6 @@ export function formOf(input: StandardSchema | undefined): InputForm {
   return form
 }
 
-/** Servers before 0.8.0 do not remove the form themselves. */
 export const withoutForm = (contentType: string): string =>
   contentType.startsWith(prefix) ? json : contentType
 
@@ -45,7 +44,7 @@ const languageKey = 'schedd/form-language'
 
 /**
  * Names the form of a chain's step in its metadata, unless that is full. Its content type cannot
- * hold the form, because released workers compare that exactly.
+ * hold the form, because workers compare that exactly.
  */
 export function markStep(task: TaskInput, { id }: InputForm): TaskInput {
   return id === '' ? task : addMetadata(task, { 'schedd/form': id, [languageKey]: 'node' })

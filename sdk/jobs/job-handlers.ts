@@ -16,7 +16,7 @@ import { AwaitedJobs } from './awaited.ts'
 import { chainedContentType, fetchChainedInput, takesNoInput } from './chain-input.ts'
 import { parseDurationOption, optionalMs } from './durations.ts'
 import { readFailureEvent } from './failure-event.ts'
-import { findIgnoredField, formOf, hasComparableForm, withoutForm } from './input-form.ts'
+import { findIgnoredField, formOf, hasComparableForm } from './input-form.ts'
 import type { Declaration } from './job-options.ts'
 import type { FailureHandler, JobCall, JobContext, Middleware } from './job-types.ts'
 import { toFailureHandlerName } from './job.ts'
@@ -74,11 +74,7 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
     }
     const { payload, bytes } = await readInput(job, task, context)
     if (assigned?.inputForm) checkForm(job, task, bytes, assigned)
-    const value = await run(
-      { ...task, payload, contentType: withoutForm(task.contentType) },
-      context,
-      assigned,
-    )
+    const value = await run({ ...task, payload }, context, assigned)
     if (value instanceof OmittedResult) {
       const what = `the job ${name} (${task.taskId}) has completed, but its result was left out`
       const wanted = declaration.output ? 'JSON that fits its output schema' : 'JSON, or nothing'

@@ -20,14 +20,8 @@ export async function listJobQueues(
   { name, client, queueNames }: QueueOwner,
   jobId: string,
 ): Promise<readonly string[]> {
-  try {
-    const request = { namespace: client['namespace'], jobId, application: name }
-    return [...new Set([...queueNames, ...(await client.call('GetJobQueues', request)).queues])]
-  } catch (error) {
-    // Servers before 0.10.0 lack the method.
-    if (['UNIMPLEMENTED', 'NOT_FOUND'].includes((error as SchedulerError).code)) return queueNames
-    throw error
-  }
+  const request = { namespace: client['namespace'], jobId, application: name }
+  return [...new Set([...queueNames, ...(await client.call('GetJobQueues', request)).queues])]
 }
 
 export class OwnQueues {

@@ -45,7 +45,7 @@ export async function decodeInput(
 
 /**
  * Removes the argument in which the Python client lists the defaults that it has filled in. Servers
- * leave it in a failure handler's event, and before 0.9.0 in every payload.
+ * leave it in a failure handler's event.
  */
 function removeUnsetMarker(json: string): string {
   if (!json.includes('"$schedd:unset"')) return json

@@ -1,31 +1,8 @@
-// Implements `handle.runAgain()`. The server decides how a task runs again. Only for a cluster that
-// cannot do so yet does the client make a copy itself.
+// Implements `handle.runAgain()`. The server decides how a task runs again.
 
 import { answered, SchedulerError } from '../base/errors.ts'
-import { pick } from '../base/wire-values.ts'
 import type { SchedulerClient } from '../client.ts'
 import type { Task } from '../generated/types.ts'
-
-const oldServerCodes: readonly string[] = ['UNIMPLEMENTED', 'UPGRADE_NOT_FINALIZED']
-/** The fields that a copy takes from its original, if the client has to make it. */
-const copiedFields = [
-  'namespace',
-  'target',
-  'payload',
-  'contentType',
-  'queue',
-  'priority',
-  'labels',
-  'metadata',
-  'retryPolicy',
-  'attemptTimeout',
-  'startDeadline',
-  'deliveryGuarantee',
-  'callbacks',
-  'concurrencyKey',
-  'orderingKey',
-  'fairness',
-] as const
 
 /** Runs a finished task again, and returns the id of the task that will have the new result. */
 export async function runAgain(client: SchedulerClient, task: Task): Promise<string> {
@@ -34,7 +11,6 @@ export async function runAgain(client: SchedulerClient, task: Task): Promise<str
     return await rerun(client, task)
   } catch (error) {
     const { code } = error as SchedulerError
-    if (oldServerCodes.includes(code)) return await copyInClient(client, task)
     if (code !== 'TASK_NOT_REPEATABLE' || task.endReason !== 'DEPENDENCY_FAILED') throw error
     await rerunUnsuccessfulMembers(client, task)
     return task.taskId
@@ -83,19 +59,6 @@ async function rerunUnsuccessfulMembers(client: SchedulerClient, parent: Task): 
 async function isUndone(client: SchedulerClient, { namespace, taskId }: Task): Promise<boolean> {
   const { explanations } = await client.call('ExplainTask', { namespace, taskId })
   return !explanations.some(({ code }) => code === 'SUPERSEDED' || code === 'LATE_SUCCESS')
-}
-
-async function copyInClient(client: SchedulerClient, task: Task): Promise<string> {
-  assertHasNotWaited(task)
-  const { namespace, taskId, nominalTime, started } = task
-  const losses = [nominalTime && 'lacks its scheduled time', started && 'repeats all its children']
-  for (const loss of losses.filter((one) => one !== undefined)) {
-    const message = `the copy of the job ${taskId} ${loss}; upgrade the cluster to schedd 0.10.0`
-    process.emitWarning(message, { type: 'SchedulerWarning', code: 'COPIED_BY_CLIENT' })
-  }
-  const stored = answered((await client.call('GetTask', { namespace, taskId })).task, 'GetTask')
-  const created = await client.call('CreateTask', { task: pick(stored, ...copiedFields) })
-  return answered(created.task, 'CreateTask').taskId
 }
 
 function assertHasNotWaited({ taskId, awaited }: Task): void {

@@ -1,4 +1,5 @@
-// A failure means that a job which waits until a date becomes a dead letter in a rolling upgrade.
+// Tests which refusals of a step are final. A failure means that a job is retried in vain, or becomes
+// a dead letter although an operator could have repaired the cause.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -11,8 +12,7 @@ function refuse(field: string): unknown {
   return convertRefusal('paid', new SchedulerError('INVALID_ARGUMENT', field, details))
 }
 
-test('a wait until a date is retried if a node of 0.11.0 refuses it', () => {
-  assert.ok(!(refuse('result') instanceof InvalidStep))
-  assert.match(String(refuse('result')), /needs a cluster of 0\.12\.0/)
+test('a refused step is retried only if an operator can repair its field', () => {
+  assert.ok(!(refuse('task.queue') instanceof InvalidStep))
   assert.ok(refuse('signal_until') instanceof InvalidStep)
 })

@@ -49,11 +49,6 @@ export function convertRefusal(name: string, error: unknown): unknown {
   // The cluster has stored this refusal as the step's outcome.
   if (stepError !== undefined)
     return rebuildStepError({ name, error: stepError, errorType: error.code })
-  // A node of 0.11.0 drops `signalUntil`, and then misses an outcome. A retry may meet a newer one.
-  if (error.violations.some(({ field }) => field === 'result')) {
-    const when = 'after "schedctl cluster finalize"'
-    return new Error(`a date as a wait's timeout needs a cluster of 0.12.0 or later, ${when}`)
-  }
   const isNeverValid =
     rule === undefined
       ? error.violations.some(({ field }) => !fixableField.test(field))

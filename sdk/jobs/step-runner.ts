@@ -82,10 +82,7 @@ export class StepRunner implements Steps {
     this.#journal = new StepJournal(assigned?.steps ?? [])
     this.#order = new StepOrder(this.#journal, grace)
     this.#flow = new StepFlow(this.#order, grace, assigned?.slot)
-    this.#store = new StepStore(job.client, context, {
-      acceptsSequence: assigned?.acceptsStepSequence === true,
-      onStored: () => this.#renewAttempts(),
-    })
+    this.#store = new StepStore(job.client, context, () => this.#renewAttempts())
   }
 
   /** Whether a step ends the attempt, and so has decided whether it is retried. */
@@ -139,11 +136,6 @@ export class StepRunner implements Steps {
       if (options?.timeout === undefined)
         throw new InvalidStep(name, "it needs a timeout, as in { timeout: '3d' }")
       if (stored !== undefined) return await readSignal(stored, options)
-      if (!this.#assigned?.acceptsSignalWaits) {
-        throw new Error(
-          'signals need a cluster of 0.11.0 or later, after "schedctl cluster finalize"',
-        )
-      }
       const { timeout } = options
       const time =
         timeout instanceof Date
@@ -254,8 +246,9 @@ export class StepRunner implements Steps {
     if (this.#context.task.deliveryGuarantee === 'AT_MOST_ONCE') {
       throw new InvalidStep(name, 'an at-most-once job has no steps; call such a job from a step')
     }
-    if (!this.#assigned?.stepScope) {
-      throw new Error('steps need a cluster of 0.10.0 or later, after "schedctl cluster finalize"')
+    // Below this feature level, a cluster would silently drop the order of the steps' outcomes.
+    if (!this.#assigned?.acceptsStepSequence) {
+      throw new Error('steps need a cluster of 0.12.0 or later, after "schedctl cluster finalize"')
     }
   }
 

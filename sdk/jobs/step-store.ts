@@ -13,12 +13,6 @@ import type { StepEnqueueOptions } from './step-types.ts'
 
 export type SavedStep = MessageInputs['SaveStepRequest'] & { readonly name: string }
 
-interface StoreOptions {
-  /** False until the upgrade to 0.11.0 is finalized. */
-  readonly acceptsSequence: boolean
-  readonly onStored: () => void
-}
-
 /** Sends a step with the number of its outcome, where 0 stands for none. */
 type Send<T> = (sequence: number) => Promise<T>
 
@@ -32,15 +26,15 @@ async function answerAfter<T>(earlier: Promise<void>, sent: Promise<T>): Promise
 export class StepStore {
   readonly #client: SchedulerClient
   readonly #context: JobContext
-  readonly #options: StoreOptions
+  readonly #onStored: () => void
   #outcomeCount = 0
   /** The answer to the newest outcome, for as long as it is outstanding. */
   #lastAnswer: Promise<unknown> | undefined
 
-  constructor(client: SchedulerClient, context: JobContext, options: StoreOptions) {
+  constructor(client: SchedulerClient, context: JobContext, onStored: () => void) {
     this.#client = client
     this.#context = context
-    this.#options = options
+    this.#onStored = onStored
   }
 
   async save(step: SavedStep): Promise<void> {
@@ -48,7 +42,7 @@ export class StepStore {
       this.#persist(() => this.#client.call('SaveStep', this.#buildRequest(sequence, step)))
     const isOutcome = step.result !== undefined || step.failure?.permanent === true
     await (isOutcome ? this.#sendInOrder(send) : send(0))
-    if (!step.uncaught) this.#options.onStored()
+    if (!step.uncaught) this.#onStored()
   }
 
   /** Creates the task of an `enqueue`, which has `options`, or of a `call`. Returns its id. */
@@ -69,24 +63,20 @@ export class StepStore {
       }
       return awaitsResult ? send(0) : this.#sendInOrder(send)
     })
-    this.#options.onStored()
+    this.#onStored()
     return created.taskId
   }
 
   /**
    * Answers in the order in which a replay will show the outcomes (CLIENT-46). Concurrent calls may
-   * overtake each other, so they are numbered. An older cluster gets one at a time instead.
+   * overtake each other, so they are numbered.
    */
   async #sendInOrder<T>(send: Send<T>): Promise<T> {
-    const { acceptsSequence } = this.#options
     // The handler gets a turn of the event loop to react to each answer.
     const earlier = this.#lastAnswer?.then(awaitNextTurn, awaitNextTurn)
     this.#outcomeCount += 1
-    const sendNow = (): Promise<T> => send(acceptsSequence ? this.#outcomeCount : 0)
-    let answer: Promise<T>
-    if (earlier === undefined) answer = sendNow()
-    else if (acceptsSequence) answer = answerAfter(earlier, sendNow())
-    else answer = earlier.then(sendNow)
+    const sent = send(this.#outcomeCount)
+    const answer = earlier === undefined ? sent : answerAfter(earlier, sent)
     this.#lastAnswer = answer
     try {
       return await answer

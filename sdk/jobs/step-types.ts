@@ -62,7 +62,7 @@ export const refusedSteps: Steps = {
 export type StepEnqueueOptions = Pick<CallOnlyOptions, 'id' | 'ifExists' | 'dedupe' | 'orderingKey'>
 
 export interface WaitForOptions<Value = unknown> {
-  /** How long to wait or until when, for at most 10 years. A date needs a cluster of 0.12.0. */
+  /** How long to wait or until when, for at most 10 years. */
   readonly timeout: Duration | Date
   /** Checks the value and gives it its type. One that does not fit makes the job a dead letter. */
   readonly schema?: StandardSchema<unknown, Value> | undefined

@@ -1,4 +1,4 @@
-// Tests CLIENT-26. A failure means that a call which 0.6.0 accepted throws, that it changes a value
+// Tests CLIENT-26. A failure means that a doubtful but valid call throws, that it changes a value
 // without a warning, or that the option `strict` lets it pass.
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
-// Decides what happens to a call that is probably a mistake, but that an earlier release accepted.
-//   CLIENT-26. Such a call keeps its released meaning. Each job warns once about each kind of
+// Decides what happens to a call that is valid, but probably a mistake.
+//   CLIENT-26. Such a call is carried out as it was written. Each job warns once about each kind of
 //       mistake, and only a job with the option `strict` refuses it.
 
 import { type FieldViolation, SchedulerError } from '../base/errors.ts'

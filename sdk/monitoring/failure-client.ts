@@ -12,10 +12,7 @@ import { counts, dateOf, pick, shortName } from '../base/wire-values.ts'
 
 /** Tasks whose last attempt failed in the same way at the same receiver. */
 export interface FailureGroup {
-  /**
-   * The id that selects this group in a task filter. It is empty while a cluster is being upgraded
-   * from 0.5.0.
-   */
+  /** The id that selects this group in a task filter. */
   readonly causeId: string
   /** A webhook's host, a broker connection or a worker's handler. */
   readonly target: string

@@ -1,6 +1,6 @@
 // Creates schedules in batches, for `batchCreate` and for concurrent `create` calls. A batch is
 // sent only once. Schedules without a final result are then retried with individual calls under the
-// same request ids, which also works with older nodes that lack the batch method.
+// same request ids.
 
 import {
   apiCodec,

@@ -26,7 +26,6 @@ import type { Occurrence, Schedule, TaskTemplate } from './schedule-types.ts'
 import { wireChangesOf, withAnyTarget } from '../tasks/task-codec.ts'
 import { idFromRequestId, newRequestId } from '../base/task-id.ts'
 import { dateOf, maskOf, optionalName, shortName } from '../base/wire-values.ts'
-import { createWarningEmitter } from '../base/warnings.ts'
 
 /**
  * Validates a new schedule and converts it to its API message. A missing id is derived from
@@ -44,23 +43,14 @@ export function wireScheduleOf(
   return { ...wire, scheduleId: input.scheduleId || idFromRequestId(requestId) }
 }
 
-/**
- * Task fields that have no effect in a template. Earlier releases accepted them, so they cause only
- * a warning.
- */
-const ignoredInTemplates = ['jitter', 'dedupe', 'orderingKey', 'traceContext']
-const warn = createWarningEmitter()
-
 function checkTemplate(template: TaskTemplate | undefined): void {
   if (template === undefined) {
     throw invalidArgument('task', 'is required: describe the task that each run creates')
   }
-  for (const name in template) {
-    if (name in taskTemplatePaths) continue
+  for (const [name, value] of Object.entries(template)) {
+    if (name in taskTemplatePaths || value === undefined) continue
     const why = 'applies only to a single task; runs take it from the schedule'
-    if (!ignoredInTemplates.includes(name)) throw invalidArgument(`task.${name}`, why)
-    if (template[name as keyof TaskTemplate] === undefined) continue
-    warn({ code: 'OPTION_UNUSED', field: `task.${name}`, message: 'has no effect in a schedule' })
+    throw invalidArgument(`task.${name}`, why)
   }
 }
 

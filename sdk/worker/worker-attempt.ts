@@ -65,12 +65,7 @@ export interface HandlerTraits {
 
 export type Assigned = Pick<
   MessageOutputs['WorkerAssignment'],
-  | 'inputForm'
-  | 'mayIgnoreFields'
-  | 'steps'
-  | 'stepScope'
-  | 'acceptsStepSequence'
-  | 'acceptsSignalWaits'
+  'inputForm' | 'mayIgnoreFields' | 'steps' | 'stepScope' | 'acceptsStepSequence'
 > & {
   /** Tells the worker that a stored step has made this attempt count as the first. */
   readonly renewAttempts: () => void
@@ -272,7 +267,7 @@ export class WorkerAttempt {
 
   /**
    * A lost lease interrupts a handler as a shutdown does, but is not reported as `interrupted`
-   * (ATTEMPT-4). Older nodes would never count that, even if the handler blocks its loop each time.
+   * (ATTEMPT-4). An interruption is never counted, even if the handler blocks its loop each time.
    */
   convertError(thrown: unknown): ReportedOutcome {
     const cause = this.abortReason?.cause
@@ -311,14 +306,7 @@ export class WorkerAttempt {
   }
 
   private describeAssigned({ slot }: Reporting): Assigned {
-    const {
-      inputForm,
-      mayIgnoreFields,
-      steps,
-      stepScope,
-      acceptsStepSequence,
-      acceptsSignalWaits,
-    } = this.assignment
+    const { inputForm, mayIgnoreFields, steps, stepScope, acceptsStepSequence } = this.assignment
     const renewAttempts = (): void => {
       this.assignment = { ...this.assignment, lastAttempt: false }
     }
@@ -328,7 +316,6 @@ export class WorkerAttempt {
       steps,
       stepScope,
       acceptsStepSequence,
-      acceptsSignalWaits,
       renewAttempts,
       slot,
     }

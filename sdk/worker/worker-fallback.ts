@@ -12,8 +12,6 @@ import type { ReportedOutcome } from './worker-outcomes.ts'
 const dayMs = 86_400_000
 const snoozeMsMin = 1_000
 const waitMsMax = 366 * dayMs
-/** Nodes before 0.6.0 refuse a longer `retry_after`. */
-const olderRetryAfterMsMax = 7 * dayMs
 
 export interface Fallback {
   readonly outcome: ReportedOutcome
@@ -54,8 +52,8 @@ function chooseSnoozeFallback(
 
 function chooseFailureFallback(failed: NonNullable<ReportedOutcome['failed']>, why: string) {
   const askedMs = msOf(failed.retryAfter) ?? 0
-  const waitMs = askedMs < 0 ? 0 : [waitMsMax, olderRetryAfterMsMax].find((ms) => askedMs > ms)
-  if (waitMs !== undefined) {
+  const waitMs = Math.min(Math.max(askedMs, 0), waitMsMax)
+  if (waitMs !== askedMs) {
     const change = `its retry waits ${spanText(waitMs)} or its backoff`
     const message = `${failed.message} (${change}: ${why})`
     const retryAfter = wireDuration(waitMs, 'delayMs')

@@ -43,7 +43,7 @@ async function runStopped(
   attempt.abort(cause)
   const { completed, failed } = await running
   if (completed) return completed.acceptLate ? 'counts late' : 'counts in time'
-  if (failed?.leaseLost) return failed.interrupted ? 'free for ever at older nodes' : 'lost'
+  if (failed?.leaseLost) return failed.interrupted ? 'lost and interrupted' : 'lost'
   return failed?.interrupted ? 'interrupted' : 'failed'
 }
 

@@ -179,19 +179,19 @@ test('a success whose result the node refuses is reported again without it (CLIE
   await until(() => stream.credits === 3)
 })
 
-test('a wait that an older node refuses is shortened to its maximum, and logged (CLIENT-20)', async (t) => {
+test('a wait that is too long is shortened to the maximum, and logged (CLIENT-20)', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
   const decline = (): never => {
-    throw new RetryAfter(14 * 86_400_000, 'declined')
+    throw new RetryAfter(400 * 86_400_000, 'declined')
   }
   const { stream } = await start(t, decline, { onHandlerError: () => {} })
-  stream.refusal = { code: 3, message: 'failed.retry_after: must be 0s to 604800s', details: [] }
+  stream.refusal = { code: 3, message: 'failed.retry_after: must be 0s to 31622400s', details: [] }
   stream.assign('a')
   await until(() => stream.reports('a').length === 2)
   const failed = stream.reports('a')[1]?.failed
-  assert.deepEqual([failed?.retryAfter?.seconds, failed?.errorType], ['604800', 'RetryAfter'])
-  assert.match(failed?.message ?? '', /^declined \(its retry waits 7 days/)
-  assert.match(String(warn.mock.calls[0]?.arguments), /task a was refused .* waits 7 days/)
+  assert.deepEqual([failed?.retryAfter?.seconds, failed?.errorType], ['31622400', 'RetryAfter'])
+  assert.match(failed?.message ?? '', /^declined \(its retry waits 366 days/)
+  assert.match(String(warn.mock.calls[0]?.arguments), /task a was refused .* waits 366 days/)
 })
 
 test('an outcome that a node fails to record is reported again unchanged (CLIENT-12)', async (t) => {

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { pause, systemClock } from '#base/clock'
 import { sessionLifeMs } from '#engine/gateway/session-life'
 import { overloaded } from '#engine/kernel/errors'
-import { invalid } from '#engine/kernel/violations'
 import type { TaskInput } from '#sdk'
 import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { waitMsMax } from './event-log.ts'
@@ -15,7 +14,6 @@ import type { Case, Session } from './session.ts'
 /** The shortest lease that a node grants. */
 const shortLeaseMs = 5_000
 const longLeaseMs = 120_000
-const dayMs = 86_400_000
 const done = { type: 'return', text: 'done' } as const
 
 export async function addTask(s: Session, taskId: string, more: Partial<TaskInput> = {}) {
@@ -139,15 +137,6 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
-    name: 'reports: a result reaches a node that is too old to lease the next task with it',
-    async run(s) {
-      const asOlderNode = refuse(invalid('next', 'is not a field'))
-      s.script.always('report', (call) => (call.request.next ? asOlderNode(call) : call.forward()))
-      await s.finish(await startRunningTask(s), done)
-      await assertDoneOnce(s)
-    },
-  },
-  {
     name: 'cancellation: the handler of a cancelled task is stopped',
     async run(s) {
       const run = await startRunningTask(s, 2 * shortLeaseMs)
@@ -222,19 +211,6 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
-    name: 'reports: a wait that an older node refuses becomes its longest (CLIENT-20)',
-    async run(s) {
-      s.script.next('report', refuse(invalid('failed.retry_after', 'must be 0s to 604800s')))
-      await addTask(s, 'a', { retry: { maxAgeMs: 60 * dayMs } })
-      await s.ok('startWorker', { concurrency: 1, leaseTtlMs: longLeaseMs })
-      await s.finish(await s.started(), { type: 'retryAfter', text: 'no', delayMs: 14 * dayMs })
-      const task = await s.admin.waitTask('a', { states: ['RETRYING'], timeoutMs: waitMsMax })
-      const days = (Number(task.nextAttemptTime) - Number(task.createTime)) / dayMs
-      assert.equal(Math.floor(days), 7)
-      assert.match(task.lastError?.message ?? '', /^no \(its retry waits 7 days/)
-    },
-  },
-  {
     name: 'reports: a snooze that is too short becomes the shortest, not a failure',
     async run(s) {
       await addTask(s, 'a', { retry: { maxAttempts: 1 } })
@@ -306,23 +282,6 @@ export const workerCases: readonly Case[] = [
       assert.equal((await s.admin.getTask('a')).state, 'COMPLETED')
       assert.deepEqual(s.events, [run])
       assert.equal((await s.admin.getTask('b')).attemptCount, 0)
-    },
-  },
-  {
-    name: 'stop: the lease is kept at an older node, which refuses to hear of the stop',
-    async run(s) {
-      const asOlderNode = refuse(invalid('stopping', 'is not a field'))
-      s.script.always('renew', (call) =>
-        call.request.stopping ? asOlderNode(call) : call.forward(),
-      )
-      const run = await startRunningTask(s, 2 * shortLeaseMs)
-      const stopping = s.ok('stopWorker', { deadlineMs: waitMsMax })
-      await s.script.waitForCalls('renew', s.script.calls('renew').length + 3)
-      const announced = s.script.calls('renew').slice(-2)
-      assert.ok(!announced.every(({ request }) => request.stopping), 'it repeats the refused field')
-      await s.finish(run, done)
-      await stopping
-      await assertDoneOnce(s)
     },
   },
   {
