@@ -1,6 +1,6 @@
 // Defines the findings about a cluster's health, and derives those that follow from its status. The
-// server adds more (engine/api/cluster/cluster-findings.ts). This part is here because schedctl has
-// to derive it itself for servers before 0.10.0.
+// server adds more (engine/api/cluster/cluster-findings.ts). This part is here because schedctl
+// uses it too.
 //   HEALTH-1. A finding blocks restarts only if one of the cluster's own parts is not ready or not
 //       safe. Trouble with receivers or settings does not, since its fix may need a restart.
 
@@ -100,8 +100,8 @@ export function judgeStatus(status: Status, lateNodeIds: readonly number[] = [])
 export function findLowDisk(node: Node): Finding[] {
   const { nodeId, diskFull, withdrawn } = node
   const [freeBytes, usedBytes] = [Number(node.diskFreeBytes), Number(node.diskUsedBytes)]
-  // Servers before 0.8.0 send no threshold, and a node that could not measure its disk sends zeros.
-  const wantedBytes = Number(node.diskWantedFreeBytes) || Math.max(2 ** 30, usedBytes)
+  // A node that could not measure its disk sends zeros.
+  const wantedBytes = Number(node.diskWantedFreeBytes)
   if (!diskFull && (usedBytes === 0 || freeBytes >= wantedBytes)) return []
   const left = `${Math.floor(freeBytes / 2 ** 20)} MiB`
   const effect = withdrawn ? 'its shards have one replica fewer' : 'new work is refused'

@@ -88,10 +88,6 @@ test('the cluster is paused and resumed; nodes that did not confirm are named', 
   const { until } = lastOf('PauseCluster') as { until: { seconds: string } }
   assert.ok(Number(until.seconds) > 4_000_000_000)
   assert.match((await run(['cluster', 'resume'])).stdout, /^cluster resumed/)
-  const pause = { reason: 'bank', pauseTime: { seconds: '1' } }
-  node.answers = { GetClusterStatus: { paused: true, pause } }
-  const { stdout } = await run(['cluster', 'health'])
-  assert.match(stdout, /^! +dispatch +is paused \(bank\): .* "schedctl cluster resume"$/m)
 })
 
 test('an upgrade is not ended by a variable that is empty', async () => {
@@ -195,8 +191,8 @@ test('health reports each check, and sets the exit code', async () => {
     lines(calm.stdout).map((line) => line.slice(0, 12).trim()),
     ['majority', 'replicas', 'nodes', 'versions', 'clocks', 'disks'].map((word) => `ok  ${word}`),
   )
-  const accessWarnings = ['everybody may do everything at node 2']
-  node.answers = { GetClusterStatus: { ...well, accessWarnings } }
+  const findings = [{ check: 'access', message: 'everybody may do everything at node 2' }]
+  node.answers = { GetClusterStatus: { ...well, findings } }
   const open = await run(['cluster', 'health'])
   assert.equal(open.code, exitCodes.ok, 'nobody waits for it')
   assert.match(open.stdout, /^! {3}access {4}everybody may do everything at node 2$/m)
@@ -210,7 +206,7 @@ test('health reports each check, and sets the exit code', async () => {
   const ill = {
     ...well,
     nodes: [
-      { ...alive, nodeId: 1, warnings: ['its disk is slow'], diskFreeBytes: 2 ** 20 },
+      { ...alive, nodeId: 1, diskFreeBytes: 2 ** 20, diskWantedFreeBytes: 2 ** 30 },
       { ...alive, nodeId: 2, zone: 'b', version: '1.1', clockOffset: { seconds: -2 } },
       { nodeId: 3 },
     ],
@@ -223,7 +219,6 @@ test('health reports each check, and sets the exit code', async () => {
     'ok  majority  the metadata group and all 1 shards have one, and a leader',
     '!!  replicas  shard 1 on node 2 is more than 10000 entries behind',
     '!!  nodes     node 3 is down',
-    '!!  nodes     node 1: its disk is slow',
     '?   versions  unknown for node 3; on the others, ' +
       'an upgrade is under way: 1.0 on node 1; 1.1 on node 2',
     '!!  clocks    node 2 (b) is -2000 ms off: check its time synchronization',
@@ -316,11 +311,9 @@ test('health names nothing destructive, and speaks only for nodes that answer', 
   assert.match(alone, /majority +the metadata group and 16 shards have none: start node 2, 3, or/)
   assert.match(alone, /^\? +disks +unknown for node 2, 3;/m)
   assert.match(alone, /^!! +versions +node 3 runs 0.1.0, but the cluster uses 0.5.0/m)
-  const quarantined = 'node 2 has quarantined damaged files'
-  const starting = await healthWith(() => true, { warnings: [quarantined] })
+  const starting = await healthWith(() => true)
   assert.match(starting, /have none: no leader is elected yet/)
   assert.match(starting, /the metadata group and 16 shards on node 3 are not answering/)
-  assert.match(starting, new RegExp(`^! +disks +${quarantined}`, 'm'))
   assert.doesNotMatch(alone + starting, /recover/)
 })
 
@@ -346,7 +339,7 @@ test('a recovery shows the possible loss, and requires --accept-loss', async () 
 test('a pause that should refuse writes fails unless every node has confirmed that', async () => {
   for (const [unheardNodeIds, why] of [
     [[3], /node 3 did not/],
-    [[], /older than/],
+    [[], /resumed meanwhile/],
   ] as const) {
     node.answers = { PauseCluster: { unheardNodeIds }, GetClusterStatus: {} }
     const { code, stderr } = await run(['cluster', 'pause', '--refuse-writes'])

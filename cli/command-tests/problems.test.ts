@@ -1,5 +1,5 @@
 // Tests the commands that report problems. A failure means that a script considers a troubled
-// namespace healthy, a rule cannot be created during an upgrade, or an event cannot be queried.
+// namespace healthy, or an event cannot be queried.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -29,24 +29,6 @@ test('a namespace that is fine does not speak for the others', async () => {
   const { stdout, stderr } = await run(['problems'])
   assert.equal(stdout, 'Everything in namespace default is fine.\n')
   assert.equal(stderr, '11 problems in namespace shop: see "schedctl problems -A"\n')
-})
-
-test('a rule on everything is made without missed runs while the cluster lacks them', async () => {
-  const refusal = {
-    refuse: 'UPGRADE_NOT_FINALIZED',
-    grpc: 'FAILED_PRECONDITION',
-    tryAgain: 'no',
-    message: 'new',
-  }
-  node.answers = { CreateNotificationRule: [refusal, { rule: { ruleId: 'r' } }] }
-  const { code, stderr } = await run(['rule', 'create', 'r', '--channel', 'team'])
-  assert.equal(code, exitCodes.ok, stderr)
-  assert.match(stderr, /missed-runs is not watched/)
-  const sent = node.calls.map(({ request }) => request['rule'] as { missedRuns: object | null })
-  assert.deepEqual(
-    sent.map(({ missedRuns }) => missedRuns !== null),
-    [true, false],
-  )
 })
 
 test('--type knows every event of the API', () => {

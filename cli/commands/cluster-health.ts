@@ -3,14 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MessageOutputs } from '#proto'
-import {
-  classifyReleasedWarning,
-  createFinding,
-  describePause,
-  formatNode,
-  judgeStatus,
-  listNodeVersions,
-} from '#proto/findings'
+import { judgeStatus, listNodeVersions } from '#proto/findings'
 import { command } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { toProtoJson } from '../output/output.ts'
@@ -82,31 +75,14 @@ async function noteTaskProblems(session: Session): Promise<void> {
 }
 
 export function listFindings(status: Status): readonly Finding[] {
-  const all = status.findings.length > 0 ? status.findings : deriveFindings(status)
+  // Until an upgrade is finalized, the answering node may be too old to send findings. That must
+  // not pass for health, or the operator would restart the next node and lose a majority.
+  const all = status.findings.length > 0 ? status.findings : judgeStatus(status)
   return all.toSorted((a, b) => compareChecks(a.check, b.check))
 }
 
 const compareChecks = (a: string, b: string): number =>
   checkOrder.indexOf(a) - checkOrder.indexOf(b)
-
-/** Derives the findings of a server before 0.10.0, which sends some of them only as sentences. */
-function deriveFindings(status: Status): Finding[] {
-  const refusal = /, and writes are refused$/.exec(status.warnings[0] ?? '')?.[0] ?? ''
-  const damages = status.warnings.filter((text) => text.includes(' has quarantined '))
-  const readWarning = (node: Node, text: string): Finding =>
-    createFinding(classifyReleasedWarning(text), `${formatNode(node)}: ${text}`, {
-      nodeId: node.nodeId,
-    })
-  return [
-    ...judgeStatus(status),
-    ...status.nodes.flatMap((node) => node.warnings.map((text) => readWarning(node, text))),
-    ...damages.map((text) => createFinding('FILES_DAMAGED', text)),
-    ...status.accessWarnings.map((text) => createFinding('ACCESS', text)),
-    ...status.placementWarnings.map((text) => createFinding('PLACEMENT', text)),
-    ...status.backupWarnings.map((text) => createFinding('BACKUPS', text)),
-    ...(status.paused ? [createFinding('PAUSED', describePause(status.pause) + refusal)] : []),
-  ]
-}
 
 function formatChecks(status: Status, findings: readonly Finding[]): readonly string[] {
   const passes = describePasses(status)

@@ -83,7 +83,7 @@ function reportUnconfirmed(nodeIds: readonly number[]): void {
   const [why, remedy] =
     nodeIds.length > 0
       ? [`node ${nodeIds.join(', ')} did not confirm the pause`, 'start or remove that node']
-      : ['the cluster is older than 0.9.0, or was resumed meanwhile', 'check its status']
+      : ['the cluster was resumed meanwhile', 'check its status']
   reportFailure({
     what: 'the cluster may still accept writes',
     why,

@@ -52,8 +52,7 @@ export const clusterCommands = [
       'Until then every node can be rolled back; this cannot be undone.\n' +
       'It is refused while a node is down or runs an older version.',
     async run({ call, write, out }, { to }) {
-      // Always send a version. Given none, a node that runs 0.1.0 would finalize the oldest version
-      // in the cluster instead of refusing.
+      // Naming the newest version makes the server refuse while any node still runs an older one.
       const version =
         to ?? listNodeVersions((await call('GetClusterStatus', {})).nodes).at(-1) ?? ''
       const response = await write('FinalizeUpgrade', { version })

@@ -2,7 +2,6 @@
 
 import type { Resource__Output, ResourceChange__Output } from '#proto'
 import type { SchedulerError } from '#sdk'
-import { checkFormerIds } from '../import/former-ids.ts'
 import { announce } from '../options/bulk.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
@@ -111,15 +110,13 @@ async function applyFiles(
     prune,
     maxDeletions: parseOptionalInteger(maxDeletions, '--max-deletions') ?? 0,
   }
-  const plan = () => applyResources(session.call, { ...request, dryRun: true })
   if (prune !== '' && !dryRun) {
     await announce(session, { verb: 'deletes', noun: 'resource' }, async () => {
-      const planned = await plan()
+      const planned = await applyResources(session.call, { ...request, dryRun: true })
       return { count: planned.filter(({ action }) => action === 'CHANGE_ACTION_DELETE').length }
     })
   }
   try {
-    await checkFormerIds(session, request.resources, { plan, dryRun })
     const named = requestId === undefined ? request : { ...request, requestId }
     return await applyResources(session.call, named)
   } catch (error) {

@@ -3,10 +3,9 @@
 import type { MessageInputs } from '#proto'
 import { clusterConditions, listChoosableParts } from '#proto/fields'
 import { camelCase, kebabCase, parseOptionalNames, snakeCase } from '../input/values.ts'
-import { type Definition, type GivenOptions, readDefinition } from '../options/resource-options.ts'
+import { type Definition, readDefinition } from '../options/resource-options.ts'
 import { UsageError } from '../process/failure.ts'
 import { command, type Options } from '../session/command.ts'
-import type { Session } from '../session/session.ts'
 import { ruleKind } from '../views/notification-kinds.ts'
 import { testChannel } from './channel.ts'
 import { StandardCommands } from './standard-commands.ts'
@@ -33,7 +32,6 @@ export const ruleCommands = [
     ],
     options: onOption,
     read: (options) => readRule(options),
-    recover: dropMissedRunsDuringUpgrade,
   }),
   standard.update({
     examples: ['rule update billing --late-after 15m'],
@@ -90,21 +88,4 @@ async function readRule(options: Options<typeof onOption>, current?: Rule): Prom
   // update without any field would be refused.
   if (on !== undefined && paths.length === 0) return { message: { ...current }, paths: on }
   return { message: rule, paths }
-}
-
-/**
- * Handles a refusal to create a rule during an upgrade. A rule watches `missed-runs` by default,
- * but the cluster may not support that until the upgrade is finalized. Returns a change
- * that drops this condition, unless the user chose the conditions explicitly.
- */
-function dropMissedRunsDuringUpgrade(
-  error: unknown,
-  options: GivenOptions,
-  { out }: Session,
-): Rule {
-  const { code } = error as { readonly code?: unknown }
-  const isUpgrading = code === 'UPGRADE_NOT_FINALIZED' || code === 'NODE_TOO_OLD'
-  if (!isUpgrading || (options['on'] ?? options['ignoreOverlap']) !== undefined) throw error
-  out.note('warning: missed-runs is not watched: add it with --on once the upgrade is finalized')
-  return { missedRuns: null }
 }

@@ -45,8 +45,6 @@ interface WriteSpec<Table> extends Help {
 interface CreateSpec<Table> extends WriteSpec<Table> {
   /** Returns a remark for the user, which is printed after a success. */
   readonly advise?: (options: GivenOptions, namespace: string, id: string) => string | undefined
-  /** Handles a failed create. It returns changes for one more try, or rethrows the error. */
-  readonly recover?: (error: unknown, options: GivenOptions, session: Session) => object
 }
 
 interface UpdateSpec<Table> extends WriteSpec<Table> {
@@ -88,13 +86,8 @@ export class StandardCommands<Name extends ResourceName> {
       run: async (session, options: GivenOptions, id) => {
         const { message } = await (spec.read?.(options as never, session, id) ??
           readDefinition(this.name, options, { isNew: true }))
-        const send = (changes?: object) =>
-          this.send(session, 'Create', {
-            [field]: { ...message, ...changes, ...this.identify(session, id) },
-          })
-        const created = await send().catch((error: unknown) => {
-          if (spec.recover === undefined) throw error
-          return send(spec.recover(error, options, session))
+        const created = await this.send(session, 'Create', {
+          [field]: { ...message, ...this.identify(session, id) },
         })
         if (session.given.dryRun)
           return session.out.note(`${noun} ${id} would be created (dry run)`)

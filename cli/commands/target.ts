@@ -67,13 +67,6 @@ export const targetCommands = [
         )
       }
       const { hostLimit } = await write('SetHostLimit', { namespace, host, limit, connections })
-      if (connections !== null && !hostLimit?.connections) {
-        throw new UsageError(
-          '--connections was ignored, and the other limits were replaced',
-          'the node is older than 0.6.0',
-          'upgrade the cluster, or set webhook.connectionsPerOrigin',
-        )
-      }
       await done(hostLimitKind, hostLimit, `${host} ${clear ? 'has no limit' : 'is limited'}`)
     },
   }),

@@ -80,8 +80,7 @@ async function runTask(
   task: WorkerTask,
   context: WorkerContext,
 ): Promise<object> {
-  // A cluster before 0.7.0 may start the next attempt right after the timeout, so the command is
-  // stopped just before it.
+  // The command is stopped just before the timeout, so that it has ended when its attempt does.
   const timeoutMs = task.attemptTimeoutMs ?? apiLimits.attemptTimeoutMsDefault
   const graceMs = Math.min(graceMsMax, Math.floor(timeoutMs / 20))
   const timeout = AbortSignal.timeout(timeoutMs - 2 * graceMs)

@@ -3,7 +3,6 @@
 //       them may be a secret, and ids are shown to viewers and written to logs and metrics.
 //
 // Such an id is cut where the values begin, and ends in "~" and a hash that tells entries apart.
-// 0.6.0 did not cut it, so former-ids.ts looks for the old schedule when the new one is applied.
 
 import { computeShortHash, isSecretName, toValidId } from './draft.ts'
 

@@ -6,9 +6,8 @@
 //       file must not be mistaken for a repeated request.
 //
 // The id also ignores what a spreadsheet changes when it saves the file again: the order of the
-// columns, the spelling of a date, and zeros at the end of a fraction. Releases up to 0.6.0 hashed
-// the row as it was written. That id is still computed, so that send.ts can find their tasks.
-// Both ids are formats: what they hash must never change.
+// columns, the spelling of a date, and zeros at the end of a fraction. The id is a format: what it
+// hashes must never change.
 
 import { createHash } from 'node:crypto'
 import { optionColumns } from './columns.ts'

@@ -31,8 +31,6 @@ export interface Defaults {
 export interface RowTask {
   readonly task: Task
   readonly requestId: string
-  /** The request id that 0.6.0 gave the row. It may be the same. */
-  readonly formerRequestId: string
   readonly roughBytes: number
   /** The column whose blank cell makes the task due at once, if there is one. */
   readonly blankTimeColumn?: string | undefined
@@ -106,14 +104,15 @@ export async function buildRowTask(
   const replaces = /REPLACE|DEBOUNCE/.test(`${task.ifExists} ${task.dedupe?.onConflict}`)
   const salt = base.requestId ?? (replaces ? base.runId : undefined)
   const payload = typeof text === 'string' ? text : ([base.payloadDigest] as const)
-  const formerRequestId = hashAsWritten({ salt, values: written, payload })
-  // A row that changed or joined an existing task has left no task of its own to look for. Under a
-  // new request id it would be applied a second time, so such rows keep the former one.
+  // A row that changes or joins an existing task leaves no task of its own. send.ts could not look
+  // up its first spelling to send it again, so its id covers the row as it is written.
   const mayLeaveNoTask = replaces || Boolean(task.dedupe)
-  const requestId = mayLeaveNoTask ? formerRequestId : hashByMeaning({ salt, values, payload })
+  const requestId = mayLeaveNoTask
+    ? hashAsWritten({ salt, values: written, payload })
+    : hashByMeaning({ salt, values, payload })
   const roughBytes = Buffer.byteLength(JSON.stringify(values)) + (task.payload?.length ?? 0)
   const blankTimeColumn = isDueAtOnce ? read.blankTimeColumn : undefined
-  return { task, requestId, formerRequestId, roughBytes, blankTimeColumn }
+  return { task, requestId, roughBytes, blankTimeColumn }
 }
 
 function mergeOptions(base: Readonly<Values>, own: Readonly<Values>): Values {

@@ -130,15 +130,13 @@ test('TASKFILE-1: saving a row again in a spreadsheet keeps its request id', asy
   }
 })
 
-test('TASKFILE-1: both request ids of a row never change', async () => {
+test('TASKFILE-1: the request id of a row never changes', async () => {
   const row = { total: '10', customer: '7', at: '2035-01-31 09:00Z' }
-  const { requestId, formerRequestId } = await convert(row)
-  assert.deepEqual(
-    [requestId, formerRequestId],
-    ['row-b8449c61cd56af6a19121bfd0abdc44b', 'row-261af9931441ffd64ef31a1285a0a751'],
+  assert.equal((await convert(row)).requestId, 'row-b8449c61cd56af6a19121bfd0abdc44b')
+  assert.equal(
+    (await convert({ ...row, 'dedupe-key': 'k' })).requestId,
+    'row-cdf0067cd1080288c6b8af05b0367e81',
   )
-  const event = await convert({ ...row, 'dedupe-key': 'k' })
-  assert.equal(event.requestId, event.formerRequestId)
 })
 
 test('TASKFILE-3: a value with two meanings names the option that decides', async () => {

@@ -8,7 +8,6 @@ import { deriveTaskId, readStoredTasks, retryMs, statusToError } from './stored-
 
 export type Outcome = 'created' | 'existing' | SchedulerError
 
-/** Each row is looked up under two ids, and one call reads at most 1,000 tasks. */
 const batchCountMax = 500
 /**
  * The batch size after an OVERLOADED error. In larger batches, the server counts even tasks that
@@ -40,8 +39,6 @@ export function takeFirstBatch<Item extends { readonly roughBytes: number }>(
     .filter(({ roughBytes }, at) => (bytes += roughBytes) <= batchBytesMax || at === 0)
 }
 
-const withFormerId = (row: RowTask): RowTask => ({ ...row, requestId: row.formerRequestId })
-
 function isSamePayload(...payloads: readonly (Uint8Array | string)[]): boolean {
   const [one, other] = payloads.map((bytes) => normalizePayload(Buffer.from(bytes).toString()))
   return one === other
@@ -67,9 +64,9 @@ export class Sender {
     const tasks = takeFirstBatch(all, this.countMax)
     if (this.session.given.dryRun) return await Promise.all(tasks.map((one) => this.check(one)))
     try {
-      const rows = await this.adoptFormerIds(tasks)
-      const outcomes = await this.resendAsStored(rows, await this.create(rows))
-      return await this.countRetriedAsCreated(rows, outcomes)
+      await this.noteAbsentTasks(tasks)
+      const outcomes = await this.resendAsStored(tasks, await this.create(tasks))
+      return await this.countRetriedAsCreated(tasks, outcomes)
     } catch (error) {
       const isFull = error instanceof SchedulerError && error.code === 'OVERLOADED'
       if (!isFull || tasks.length <= batchCountNearQuota) throw error
@@ -82,23 +79,16 @@ export class Sender {
     return deriveTaskId(this.session.namespace, task, requestId)
   }
 
-  /** Gives a row its former request id if 0.6.0 has created its task (TASKFILE-1). */
-  private async adoptFormerIds(rows: readonly RowTask[]): Promise<RowTask[]> {
-    const ids = rows.map((row) => [this.idOf(row), this.idOf(withFormerId(row))] as const)
-    const stored = await readStoredTasks(this.session, ids.flat())
-    return rows.map((row, at) => {
-      const [id, formerId] = ids[at] ?? []
-      if (stored.has(id)) return row
-      if (stored.has(formerId)) return withFormerId(row)
-      this.absent.add(id)
-      return row
-    })
+  private async noteAbsentTasks(rows: readonly RowTask[]): Promise<void> {
+    const ids = rows.map((row) => this.idOf(row))
+    const stored = await readStoredTasks(this.session, ids)
+    for (const id of ids) if (!stored.has(id)) this.absent.add(id)
   }
 
   /**
    * The server knows a repeated request by its exact bytes, so it refuses a row whose task was
-   * created from another spelling of the payload, or under its former request id. Such a row is
-   * sent again as it was the first time. If it differs in anything else, it is refused again.
+   * created from another spelling of the payload. Such a row is sent again as it was the first
+   * time. If it differs in anything else, it is refused again.
    */
   private async resendAsStored(rows: readonly RowTask[], outcomes: Outcome[]): Promise<Outcome[]> {
     const codes = outcomes.map((outcome) => (typeof outcome === 'string' ? '' : outcome.code))
@@ -106,9 +96,6 @@ export class Sender {
     const ids = reused.map((row) => this.idOf(row))
     const stored = await readStoredTasks(this.session, ids, 'VIEW_FULL')
     const again = rows.flatMap((row, at) => {
-      if (codes[at] === 'TASK_EXISTS' && row.requestId !== row.formerRequestId) {
-        return [{ at, row: withFormerId(row) }]
-      }
       const payload = codes[at] === 'REQUEST_REUSED' && stored.get(this.idOf(row))?.payload
       if (!payload || !isSamePayload(payload, row.task.payload ?? '')) return []
       return [{ at, row: { ...row, task: { ...row.task, payload } } }]

@@ -44,14 +44,13 @@ export async function* restoreCandidates(
   }
 }
 
-/** An editor, or a cluster in the middle of an upgrade, can still put back all other tasks. */
+/** An editor, who may not undelete, can still put back all other tasks. */
 async function explainIfUnavailable({ session }: UndeleteRun): Promise<string | undefined> {
   try {
     await session.call('UndeleteTasks', { namespace: session.namespace, records: [] })
     return undefined
   } catch (error) {
-    const expected = ['PERMISSION_DENIED', 'UPGRADE_NOT_FINALIZED', 'UNIMPLEMENTED']
-    if (error instanceof SchedulerError && expected.includes(error.code)) return error.message
+    if (error instanceof SchedulerError && error.code === 'PERMISSION_DENIED') return error.message
     throw error
   }
 }

@@ -13,7 +13,12 @@ import { ruleMethods } from '#engine/api/notifications/rule-service'
 
 const nodeCodec = apiCodec('Node')
 const low = nodeCodec.decode(
-  nodeCodec.encode({ nodeId: 2, diskUsedBytes: 1, diskFreeBytes: 900 * 2 ** 20 }),
+  nodeCodec.encode({
+    nodeId: 2,
+    diskUsedBytes: 1,
+    diskFreeBytes: 900 * 2 ** 20,
+    diskWantedFreeBytes: 2 ** 30,
+  }),
 )
 const down = createFinding('NODE_DOWN', '', { nodeId: 2 })
 

@@ -9,8 +9,6 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'node:test'
 import type { SchedulerClient } from '#sdk'
-import { Columns } from '../../../cli/task-file/columns.ts'
-import { buildRowTask, parseRowDefaults } from '../../../cli/task-file/row-task.ts'
 import { compileCache } from '../../../cli/testing/compile-cache.ts'
 import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { type Ran, setUpSchedctl } from '../../../cli/testing/schedctl-process.ts'
@@ -372,30 +370,6 @@ const checks: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
     has(moved, { code: 1, out: '0 created, 0 existed, 2 refused\n' })
     assert.match(moved.log, /created with another time/)
     assert.equal((await client.countTasks({ labelSelector: 'run=2' })).count, 3)
-  },
-
-  'TASKFILE-1: the tasks that 0.6.0 created from a file are found': async ({
-    client,
-    namespace,
-    run,
-  }) => {
-    const header = ['id', 'z', 'a', 'ordering-key']
-    const rows = [',1,2,', 'former,3,4,', ',5,6,k2']
-    const base = await parseRowDefaults({ worker: 'a', in: '1h' })
-    const columns = new Columns({ otherColumns: 'payload' }, [], () => {})
-    for (const row of rows) {
-      const cells = row.split(',').map((value, at) => [header[at] ?? '', value] as const)
-      const { task, requestId, formerRequestId } = await buildRowTask(cells, columns, base)
-      assert.notEqual(requestId, formerRequestId)
-      await client.call('BatchCreateTasks', {
-        namespace,
-        tasks: [task],
-        requestIds: [formerRequestId],
-      })
-    }
-    const lines = [header.join(), ...rows, ',7,8,']
-    const { out } = await run(lines, '--worker a --in 1h --other-columns payload')
-    assert.equal(out, '1 created, 3 existed, 0 refused\n')
   },
 
   'TASKFILE-1: after an interruption, rows without ids are not created twice': async (fixture) => {
