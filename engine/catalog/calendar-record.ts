@@ -1,5 +1,5 @@
 // Builds the stored form of a calendar. `days` holds both the days that the user entered and those
-// imported from the iCalendar feed at `ics_url` (api/calendars/calendar-follower.ts). So the code
+// imported from the iCalendar feed at `ics_url` (background/calendar-follower.ts). So the code
 // that evaluates schedules need not know about feeds.
 
 import { joinKey } from '#machine'

@@ -1,4 +1,5 @@
-// Lists the workers that stream from or poll this node's gateway. ListWorkers asks every node for that.
+// Lists the workers that stream from or poll this node's gateway. ListWorkers asks every node for
+// that.
 
 import type { WorkerGateway } from './gateway.ts'
 import type { ListedWorker } from '#engine/api/workers/list-workers'

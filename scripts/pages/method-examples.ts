@@ -1,5 +1,5 @@
-// An example request for each REST call. test-cluster/interfaces/api/discovery.cluster.ts sends them to
-// a node, after replacing every host under example.com by one of its own.
+// An example request for each REST call. test-cluster/interfaces/api/discovery.cluster.ts sends
+// them to a node, after replacing every host under example.com by one of its own.
 
 export interface MethodExample {
   readonly verb: string

@@ -1,6 +1,7 @@
 // Tests the SDK's adapters for web frameworks. A failure means that a framework's module needs its
 // secrets at build time, stays broken after one failure, or hands a handler the context of another
-// request. test-cluster/operations/packages/frameworks.cluster.ts runs the modules in the real frameworks.
+// request. test-cluster/operations/packages/frameworks.cluster.ts runs the modules in the real
+// frameworks.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

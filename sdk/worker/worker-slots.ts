@@ -9,7 +9,8 @@
 //
 // That slot may not come in time, because the borrower can run for hours. The pass is then snoozed,
 // which costs no attempt. Its replay would lose its slot in the same way, so from then on the
-// worker lends no slot of that handler. The scenes in test-cluster/features/steps/timed-scenes.ts show this.
+// worker lends no slot of that handler. The scenes in test-cluster/features/steps/timed-scenes.ts
+// show this.
 
 import { startTimer } from '../base/clock.ts'
 

@@ -1,4 +1,5 @@
-// The limits on sending notifications, for the background dispatcher and for a channel's test message.
+// The limits on sending notifications, for the background dispatcher and for a channel's test
+// message.
 
 export const dispatchLimits = {
   /**

@@ -1,4 +1,5 @@
-// What a worker says about itself when it opens a stream. The gateway keeps it, and ListWorkers shows it.
+// What a worker says about itself when it opens a stream. The gateway keeps it, and ListWorkers
+// shows it.
 
 export interface WorkerInfo {
   readonly namespace: string

@@ -1,5 +1,6 @@
-// Tests the reading of the mount table, in the cases that test-cluster/operations/backup/mounts.cluster.ts
-// cannot stage. A failure means that backups go to an unplugged disk, or fail on a sound one.
+// Tests the reading of the mount table, in the cases that
+// test-cluster/operations/backup/mounts.cluster.ts cannot stage. A failure means that backups go to
+// an unplugged disk, or fail on a sound one.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// Chooses the next replica move of a rebalance; api/cluster/move-steps.ts carries it out. A shard's
+// Chooses the next replica move of a rebalance; operations/cluster/move-steps.ts carries it out. A shard's
 // "spread" is the number of machines and zones that its replicas are in. All functions are
 // deterministic.
 //   TOPOLOGY-12. Rebalancing terminates, because every move is an improvement. It corrects a

@@ -1,6 +1,6 @@
 // A shard's part in limiting how many finished tasks are retained. A limit applies to a "scope": a
 // queue's finished tasks, its dead letters, or a schedule's runs. This file finds the scopes that
-// may be over their limit ("crowds") and their oldest tasks, which api/queues/trimmer.ts then
+// may be over their limit ("crowds") and their oldest tasks, which background/trimmer.ts then
 // removes. The counts of queues are exact and need no scan.
 
 import { type Clock, nextTurn } from '#base/clock'

@@ -1,6 +1,7 @@
 // Says how to start each language's driver, the program through which tests use a client library.
-// test-cluster/interfaces/conformance/README.md describes its protocol. A function returns undefined if the
-// language's tools are missing. It has then skipped the test, and the caller has to return.
+// test-cluster/interfaces/conformance/README.md describes its protocol. A function returns
+// undefined if the language's tools are missing. It has then skipped the test, and the caller has
+// to return.
 
 import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'

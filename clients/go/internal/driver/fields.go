@@ -1,4 +1,5 @@
-// This file takes the steps of test-cluster/interfaces/every-field/route.ts through the client's typed calls.
+// This file takes the steps of test-cluster/interfaces/every-field/route.ts through the client's
+// typed calls.
 
 package main
 

@@ -1,5 +1,5 @@
-// This file runs the commands that need PostgreSQL. test-cluster/interfaces/clients/once.cluster.ts checks their
-// effects.
+// This file runs the commands that need PostgreSQL. test-cluster/interfaces/clients/once.cluster.ts
+// checks their effects.
 
 package main
 
