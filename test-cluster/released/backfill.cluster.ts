@@ -1,26 +1,24 @@
-// Tests building the index of creation order after an upgrade. A failure means that an upgrade with
-// many tasks never gets them listed newest first, gets a list that leaves some out, or cannot roll
-// back before the finalization.
+// Tests building the index of creation order, which 0.3.0 lacked. A failure means that an upgrade
+// with many tasks never gets them listed newest first, or gets a list that leaves some out.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import test from 'node:test'
-import type { Page } from 'playwright-core'
 import type { SchedulerClient } from '#sdk'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
 import { browserFor, open } from '../interfaces/dashboard/tab.ts'
 import { orSkip } from '../rig/servers/missing-tool.ts'
-import { lastWithoutCreationIndex, unpackReleased } from './released-program.ts'
+import { findRelease, unpackReleased } from './released-program.ts'
 
 /** This is more tasks than a cluster sorts without an index. */
 const thousands = 22
 const deadlineMs = 120_000
-const refusal = /has no index yet .* "schedctl cluster finalize"/
+const refusal = /has no index yet/
 
-test('tasks of 0.3.0 are listed newest first after the finalization and a kill -9', {
+test('tasks of 0.3.0 are listed newest first after the migration and a kill -9', {
   timeout: 280_000,
 }, async (t) => {
-  const released = await orSkip(t, unpackReleased(lastWithoutCreationIndex))
+  const released = await orSkip(t, unpackReleased(findRelease('0.3.0')))
   if (released === undefined) return
   let program = released
   const cluster = await clusterFor(t, {
@@ -39,13 +37,6 @@ test('tasks of 0.3.0 are listed newest first after the finalization and a kill -
 
   program = join(import.meta.dirname, '../..')
   await restart()
-  await assert.rejects(newestIds(client), refusal)
-  const browser = await browserFor(t)
-  const page = browser && (await open(t, browser, cluster.nodes[0]?.admin ?? ''))
-  if (page !== undefined) await assertListedApart(page)
-  await page?.goto('about:blank')
-
-  await client.call('FinalizeUpgrade', {}, { deadlineMs })
   await createBatch(client, thousands)
   await restart()
   const ids = await eventually('the index is built', () => newestIds(client).catch(refused), {
@@ -56,6 +47,8 @@ test('tasks of 0.3.0 are listed newest first after the finalization and a kill -
   const isInPlace = (id: string, at: number): boolean =>
     id.startsWith(`${thousands - Math.floor(at / 1_000)}-`)
   assert.ok(ids.every(isInPlace), 'batch follows batch, each task once')
+  const browser = await browserFor(t)
+  const page = browser && (await open(t, browser, cluster.nodes[0]?.admin ?? ''))
   await page?.goto('/#/default/tasks')
   await page?.getByText('Newest first. See also').waitFor()
   await page
@@ -70,7 +63,7 @@ test('tasks of 0.3.0 are listed newest first after the finalization and a kill -
   await cluster.killAll()
   cluster.process(1).start()
   assert.notEqual(await within(deadlineMs, 'the end of 0.3.0', cluster.process(1).ended()), 0)
-  // It fails on the catalog first, if that has been flushed since the finalization.
+  // It fails on the catalog first, if that has been flushed since the migration.
   assert.match(cluster.process(1).lastLines(), /records is not iterable|the state has format \d/)
   program = join(import.meta.dirname, '../..')
   await restart()
@@ -98,16 +91,4 @@ async function newestIds(client: SchedulerClient): Promise<string[]> {
 function refused(error: Error): string {
   assert.match(error.message, refusal)
   return error.message
-}
-
-/** Without the index, the dashboard sorts what has started and links to the rest. */
-async function assertListedApart(page: Page): Promise<void> {
-  await page.goto('/#/default/tasks')
-  await page.getByText('too many to sort in').waitFor()
-  await page.getByRole('row', { name: / cancelled default / }).waitFor()
-  await page.getByRole('link', { name: 'upcoming tasks' }).click()
-  await page
-    .getByRole('row', { name: / pending default / })
-    .first()
-    .waitFor()
 }

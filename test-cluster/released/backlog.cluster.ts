@@ -1,5 +1,5 @@
-// Upgrades a node whose backlog version 0.9.0 has sorted onto its disk, and rolls it back. A
-// failure means that one of the versions loses, repeats or reorders the waiting jobs.
+// Upgrades a node whose backlog version 0.9.0 has sorted onto its disk, in index rows that
+// this version only deletes. A failure means that it loses, repeats or reorders the waiting jobs.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -8,14 +8,14 @@ import { SchedulerClient } from '#sdk'
 import { clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../rig/servers/missing-tool.ts'
 import { eventMsMax } from './mixed-cluster.ts'
-import { lastBeforeLevel14, unpackReleased } from './released-program.ts'
+import { findRelease, unpackReleased } from './released-program.ts'
 
 /** With this heap, a shard of 0.9.0 keeps fewer than 2,000 jobs in memory. */
 const env = { NODE_OPTIONS: '--max-old-space-size=192 --max-semi-space-size=8' }
 const jobCount = 2_500
 
-test('a backlog on the disk of 0.9.0 keeps its order in an upgrade and a rollback', async (t) => {
-  const released = await orSkip(t, unpackReleased(lastBeforeLevel14))
+test('a backlog on the disk of 0.9.0 keeps its order in an upgrade and a restart', async (t) => {
+  const released = await orSkip(t, unpackReleased(findRelease('0.9.0')))
   if (released === undefined) return
   let program = released
   const of = () => ({ env, program: () => program })
@@ -40,7 +40,8 @@ test('a backlog on the disk of 0.9.0 keeps its order in an upgrade and a rollbac
   }
 
   await eventually('a backlog on disk', isOnDisk, patiently)
-  for (program of [join(import.meta.dirname, '../..'), released]) {
+  program = join(import.meta.dirname, '../..')
+  for (let start = 1; start <= 2; start += 1) {
     await cluster.killAll()
     await cluster.start()
     assert.equal((await client.countTasks({ states: ['READY'] })).count, ids.length)

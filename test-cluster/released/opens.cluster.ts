@@ -1,7 +1,7 @@
-// Opens a copy of the data that a killed node of each release left behind. This version must give
-// the answers that the release gave, and a day later it must run the pending work. A failure means
-// that an upgrade, a rollback or a restore loses or misreads stored data. The recorded tasks name a
-// fixed port, so these tests run one after another.
+// Opens a copy of the data that a killed node of each release left behind. This version must
+// migrate it without being asked, give the answers that the release gave, and run the pending work
+// a day later. A failure means that an upgrade, a rollback or a restore loses or misreads stored
+// data. The recorded tasks name a fixed port, so these tests run one after another.
 
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
@@ -24,23 +24,11 @@ import { endRecordedLeases, rollBackDeploy, undoRecordedCancel } from './checks/
 import { finishLevel13 } from './checks/level-13.ts'
 import { finishLevel14, reopenPaidDay, suspendRecordedJob } from './checks/level-14.ts'
 import { finishLevel15 } from './checks/level-15.ts'
+import { finishLevel16 } from './checks/level-16.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
 import { type Answers, fetchAnswers, getList } from './answers/questions.ts'
 import { fieldsNewSince } from './answers/released-fields.ts'
-import {
-  hasLevel10,
-  hasLevel11,
-  hasLevel12,
-  hasLevel13,
-  hasLevel14,
-  hasLevel15,
-  type Release,
-  recordedVersions,
-  lastRelease,
-  testedReleases,
-  testsAllReleases,
-  unpackReleased,
-} from './released-program.ts'
+import { lastRelease, recordedVersions, type Release, unpackReleased } from './released-program.ts'
 import { ask, type JsonObject, Refused, asString } from './rest.ts'
 import {
   backupFolder,
@@ -53,21 +41,16 @@ import {
 const home = '/v1/namespaces/default'
 const dayMs = 86_400_000
 
-/** Leaves out a fixture that CI need not test, because others have the same formats. */
-const listVersionsExcept = (repeated: string): readonly Release[] =>
-  recordedVersions.filter(({ version }) => testsAllReleases || version !== repeated)
+/** Older data migrates to this level by itself. Any later level waits for `cluster finalize`. */
+const migratedLevel = 16
 
-// Version 0.2.0 was never released, and has the formats of 0.1.0.
-for (const release of listVersionsExcept('0.2.0'))
+for (const release of recordedVersions)
   test(`a node with the data of ${release.version}`, (t) => open(t, release))
 
-// The archive of 0.8.0 has the files of 0.7.0, and its kinds of entries are also in that of 0.9.0.
-for (const release of listVersionsExcept('0.8.0').filter(hasLevel10)) {
+for (const release of recordedVersions.filter(({ level }) => level >= 10))
   test(`the log archive of ${release.version} is restored`, (t) => restore(t, release))
-}
 
-// The recovery file has had one format since it came with 0.7.0.
-for (const release of testedReleases.filter(hasLevel11)) {
+for (const release of recordedVersions.filter(({ level }) => level >= 11)) {
   test(`the recovery file of ${release.version} brings its cluster back`, async (t) => {
     const directory = await orSkip(t, unpackData(t, release))
     if (directory === undefined) return
@@ -117,13 +100,11 @@ async function open(t: TestContext, release: Release): Promise<void> {
     0,
     `sent again: ${summarizeList(requests.map(({ taskId }) => taskId))}`,
   )
-  // After finalizing, rows in the current format are mixed with the release's rows.
-  await ask(now.address, 'POST /v1/cluster:finalizeUpgrade', {})
-  if (hasLevel10(release)) await extendDigest(now.address)
-  if (hasLevel12(release)) {
+  if (release.level >= 10) await extendDigest(now.address)
+  if (release.level >= 12) {
     await t.test('keeps what its leases knew', () => endRecordedLeases(now.address))
   }
-  if (hasLevel14(release)) {
+  if (release.level >= 14) {
     await t.test('wakes a job whose call has ended', () => suspendRecordedJob(now.address))
     await t.test('does not repeat a moved run', () => reopenPaidDay(now.address))
   }
@@ -132,30 +113,42 @@ async function open(t: TestContext, release: Release): Promise<void> {
   const later = await startAt(recording.atMs + dayMs)
   await t.test('delivers each due task once, a day later', () => awaitDue(later, requests))
   await t.test('runs its schedules', () => awaitRuns(later))
+  await t.test('has migrated, and is not finalized', () => assertMigrated(later, release))
+  await ask(later.address, 'POST /v1/cluster:finalizeUpgrade', {})
   await t.test('redrives dead letters', () => redrive(later))
-  if (hasLevel10(release)) {
+  if (release.level >= 10) {
     await t.test('finishes its groups and digests', () =>
       finishGroupsAndDigest(later.address, requests, [[1, 2, 3]]),
     )
   }
-  if (hasLevel11(release)) {
+  if (release.level >= 11) {
     await t.test('finishes its deploy', () => finishDeploy(later.address))
     await t.test('starts its waiting runs', () => finishWaitingRuns(later.address, requests))
   }
-  if (hasLevel12(release)) {
+  if (release.level >= 12) {
     await t.test('undoes its bulk cancel', () => undoRecordedCancel(later.address))
     await t.test('rolls its deploy back', () => rollBackDeploy(later.address))
   }
-  if (hasLevel13(release)) {
+  if (release.level >= 13) {
     await t.test('keeps its jittered runs and its slow rate', () => finishLevel13(later.address))
   }
-  if (hasLevel14(release)) {
+  if (release.level >= 14) {
     await t.test('continues its steps, copies and moved runs', () => finishLevel14(later.address))
   }
-  if (hasLevel15(release)) {
+  if (release.level >= 15) {
     await t.test('keeps its signals and the order of steps', () => finishLevel15(later.address))
   }
+  if (release.level >= 16) {
+    await t.test('keeps its late signals, its overrun and its backfill', () =>
+      finishLevel16(later.address, requests),
+    )
+  }
   await t.test('does not run paused work', () => assertHeld(later, requests))
+}
+
+async function assertMigrated({ address }: NodeAt, { level }: Release): Promise<void> {
+  const { featureLevel } = await ask(address, 'GET /v1/cluster/shardMap')
+  assert.equal(featureLevel, Math.max(level, migratedLevel))
 }
 
 async function compare({ address }: NodeAt, answers: Answers, release: Release): Promise<void> {
@@ -312,20 +305,21 @@ async function restore(t: TestContext, release: Release): Promise<void> {
 
   await t.test('gives the recorded answers', () => compareRestored(restored.address, release))
   await extendDigest(restored.address)
-  if (hasLevel14(release)) await reopenPaidDay(restored.address)
+  if (release.level >= 14) await reopenPaidDay(restored.address)
   await restored.cluster.killAll()
 
   const later = await startNodeAt({ directory, name, atMs: atMs + dayMs })
   t.after(() => later.cluster.killAll())
   // The lost cluster may have sent the digest, so the event after the restore begins another.
   await finishGroupsAndDigest(later.address, requests, [[1, 2], [3]])
-  if (!hasLevel11(release)) return
+  if (release.level < 11) return
   await finishDeploy(later.address)
   await finishWaitingRuns(later.address, requests)
-  if (hasLevel12(release)) await undoRecordedCancel(later.address)
-  if (hasLevel13(release)) await finishLevel13(later.address)
-  if (hasLevel14(release)) await finishLevel14(later.address)
-  if (hasLevel15(release)) await finishLevel15(later.address)
+  if (release.level >= 12) await undoRecordedCancel(later.address)
+  if (release.level >= 13) await finishLevel13(later.address)
+  if (release.level >= 14) await finishLevel14(later.address)
+  if (release.level >= 15) await finishLevel15(later.address)
+  if (release.level >= 16) await finishLevel16(later.address, requests)
 }
 
 async function compareRestored(address: string, release: Release): Promise<void> {

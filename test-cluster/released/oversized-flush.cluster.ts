@@ -6,13 +6,13 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../rig/servers/missing-tool.ts'
-import { unpackReleased } from './released-program.ts'
+import { findRelease, unpackReleased } from './released-program.ts'
 
 const runCount = 200
 const payload = Buffer.alloc(1 << 20, 'report ')
 
 test('a directory on which 0.7.0 dies at every start opens whole', async (t) => {
-  const released = await orSkip(t, unpackReleased({ version: '0.7.0', commit: '251eac93' }))
+  const released = await orSkip(t, unpackReleased(findRelease('0.7.0')))
   if (released === undefined) return
   let program = released
   const { cluster, client } = await startFixture(t, {

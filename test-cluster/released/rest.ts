@@ -36,14 +36,17 @@ export async function ask(
   return JSON.parse(text) as JsonObject
 }
 
+/** Returns the message of a refusal that is worth a retry, and throws any other error. */
+export function describeIfTransient(error: unknown): string {
+  if (error instanceof Refused && [429, 503, 504].includes(error.status)) return error.message
+  throw error
+}
+
 /** Repeats a call while leaders change, as they do on a busy machine. It needs a request id. */
 export function write(address: string, call: string, body: object): Promise<JsonObject> {
-  return eventually(`an answer to ${call}`, () =>
-    ask(address, call, body).catch((error: unknown) => {
-      if (error instanceof Refused && [429, 503, 504].includes(error.status)) return error.message
-      throw error
-    }),
-  )
+  const send = (): Promise<JsonObject | string> =>
+    ask(address, call, body).catch(describeIfTransient)
+  return eventually(`an answer to ${call}`, send)
 }
 
 /** Reads all pages of a list and merges them into one response. */

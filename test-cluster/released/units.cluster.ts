@@ -1,4 +1,4 @@
-// Runs the Debian package's scripts on the units that each release has enabled, in a scratch root.
+// Runs the Debian package's scripts on the units that a release has enabled, in a scratch root.
 // A failure means that systemd treats an upgraded machine differently from a new one.
 
 import assert from 'node:assert/strict'
@@ -9,7 +9,7 @@ import { test, type TestContext } from 'node:test'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { installed } from '../rig/servers/installed.ts'
 import { orSkip } from '../rig/servers/missing-tool.ts'
-import { testedReleases, unpackReleased } from './released-program.ts'
+import { findRelease, lastRelease, unpackReleased } from './released-program.ts'
 
 const checkout = join(import.meta.dirname, '../..')
 
@@ -43,7 +43,8 @@ function createRoot(t: TestContext, systemctl: string) {
   }
 }
 
-for (const release of testedReleases) {
+// The package of any release can be upgraded directly, and the first one had no schedd.target.
+for (const release of [findRelease('0.1.0'), lastRelease]) {
   test(`the units of ${release.version} end up like those of a new machine`, async (t) => {
     const found = await orSkip(t, Promise.all([installed('systemctl'), unpackReleased(release)]))
     if (found === undefined) return

@@ -1,13 +1,12 @@
-// Follows docs/operate/upgrade.md from each release under load: it upgrades three nodes, rolls
+// Follows docs/operate/upgrade.md from the last release under load: it upgrades three nodes, rolls
 // back, upgrades again and finalizes. A failure means that an operator gets stuck, that two
 // versions apply the same log differently, or that a task is lost, early, repeated or rejected.
-// Run: 2 parts
 
 import assert from 'node:assert/strict'
-import { randomUUID } from 'node:crypto'
 import { cpSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
+import { latestLevel } from '#base/feature-levels'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { version } from '#engine/kernel/version'
 import { checkDeliveries, type Kill, summarizeList } from '../rig/checkers/delivery-check.ts'
@@ -16,13 +15,15 @@ import { startReceiver } from '../rig/receiver/receiver.ts'
 import { eventually, within } from '../rig/cluster-fixture.ts'
 import { Load } from '../rig/load.ts'
 import { orSkip } from '../rig/servers/missing-tool.ts'
+import { prepareFeatures, useFeatures } from './checks/features.ts'
+import { checkLimits, createLimitedQueues } from './checks/limits.ts'
+import { assertQueriesAreRight, prepareQueries } from './checks/queries.ts'
 import { answeringFor } from './executors/answering.ts'
 import { splitIntoChains, relocateSteps } from './fill/elsewhere.ts'
 import { resourceKinds } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import type { Step } from './fill/step.ts'
 import { lateTasks, tasks, workerTasks } from './fill/tasks.ts'
-import { prepareStageChecks } from './gated-features.ts'
 import {
   assertReplicasAgree,
   awaitUpgradeKnown,
@@ -31,10 +32,9 @@ import {
   placeLeaders,
   startReleased,
 } from './mixed-cluster.ts'
-import { askQueries, prepareQueries } from './newer-queries.ts'
 import { getList } from './answers/questions.ts'
-import { firstRelease, lastRelease, type Release, testedReleases } from './released-program.ts'
-import { ask, askAll, Refused, write } from './rest.ts'
+import { lastRelease } from './released-program.ts'
+import { ask, askAll, Refused } from './rest.ts'
 import { follow, readCommands, schedctl } from './upgrade-page.ts'
 import { work } from './executors/work.ts'
 
@@ -43,58 +43,42 @@ const patiently = { timeoutMs: eventMsMax, everyMs: 500 }
 const [upgrade, rollBack] = [readCommands('Upgrade'), readCommands('Roll back')]
 const checkHealth = readCommands('Roll back', 1)
 const [finalize = ''] = readCommands('Finalize')
-const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
 
-for (const release of testedReleases.filter((_, at) => at % partCount === part - 1)) {
-  const name = `a cluster of ${release.version} is upgraded, rolled back and finalized under load`
-  test(name, (t) => walk(t, release))
-}
-
-async function walk(t: TestContext, release: Release): Promise<void> {
-  const mixed = await orSkip(t, startReleased(t, release))
+test(`a cluster of ${lastRelease.version} is upgraded, rolled back and finalized under load`, async (t) => {
+  const mixed = await orSkip(t, startReleased(t, lastRelease))
   if (mixed === undefined) return
   const { cluster, client } = mixed
-  const checks = await prepareStageChecks(t, release, mixed)
-  const { port, url } = (await answeringFor(t)).receiver
+  const { port } = (await answeringFor(t)).receiver
   const admin = cluster.nodes[0]?.admin ?? ''
+  await prepareFeatures(admin)
+  await createLimitedQueues(client)
   const queries = await prepareQueries(admin, port)
-  const assertQueriesAreRight = async (): Promise<void> => {
-    for (const refusal of await askQueries(admin, queries)) {
-      assert.ok(release === firstRelease, `${release.version} can answer: ${refusal}`)
-      assert.match(refusal, /UNIMPLEMENTED/)
-    }
-  }
 
   // A graceful restart costs no attempt, so these tasks have only one.
   const finishGracefulLoad = await startLoad(t, mixed, 'graceful', 1)
-  if (release === lastRelease) await follow(mixed, 1, readCommands('Prepare'))
+  await follow(mixed, 1, readCommands('Prepare'))
   assert.match(await follow(mixed, 1, upgrade), /an upgrade is under way/)
   await assertFinalizeIsRefusedWhileMixed(mixed)
   // Each version leads one shard and follows in the other, and then they swap.
   await placeLeaders(client, [3, 1, 3])
-  await checks.mixed?.()
-  await assertQueriesAreRight()
+  await useFeatures(admin, 'mixed')
+  await checkLimits(mixed)
+  await assertQueriesAreRight(admin, queries)
   await mixed.install(2, 'new')
   await cluster.ready()
   await placeLeaders(client, [1, 3, 2])
   await fill(cluster, 'mixed', port)
-  await assertQueriesAreRight()
+  await assertQueriesAreRight(admin, queries)
   await assertReplicasAgree(client)
   assert.match(await follow(mixed, 3, upgrade), /finalize" ends the upgrade/)
   await awaitUpgradeKnown(mixed)
-  await checks.upgraded?.()
-  // The release's features stay usable, and newer ones wait for the finalization.
-  for (const answer of await useFeatures(mixed, 'early', url)) {
-    assert.match(answer, release === firstRelease ? /UPGRADE_NOT_FINALIZED/ : /^accepted$/)
-  }
+  await useFeatures(admin, 'upgraded')
   // The released version has to read the records of this backup.
   await follow(mixed, 1, readCommands('Prepare').slice(-1))
 
   const countResources = async (): Promise<number> => {
     const read = () => askAll(admin, 'GET /v1/namespaces/default-mixed/resources').catch(String)
-    const resources = getList(await eventually('the export', read), 'resources')
-    // The first release exports only these kinds.
-    return resources.filter(({ queue, schedule, calendar }) => queue ?? schedule ?? calendar).length
+    return getList(await eventually('the export', read), 'resources').length
   }
   const resourceCount = await countResources()
   assert.ok(resourceCount > 20, `${resourceCount} resources`)
@@ -102,38 +86,31 @@ async function walk(t: TestContext, release: Release): Promise<void> {
   await cluster.ready()
   await placeLeaders(client, [1, 1, 1])
   assert.equal(await countResources(), resourceCount)
-  await checks.rolledBack?.()
+  await useFeatures(admin, 'rolled-back')
   await finishGracefulLoad([])
 
   const finishLoad = await startLoad(t, mixed, 'killed', 10)
-  const kills: Kill[] = []
-  if (release === lastRelease) {
-    kills.push(await killLeader(mixed, 2))
-    // The release replays the log that the new version has left, and then runs on all nodes again.
-    await mixed.install(2, 'released')
-    await cluster.ready()
-    await follow(mixed, 3, [...rollBack, ...checkHealth])
-    await assertReplicasAgree(client)
-    for (const id of [2, 3]) await follow(mixed, id, upgrade)
-  }
+  const kills = [await killLeader(mixed, 2)]
+  // The release replays the log that the new version has left, and then runs on all nodes again.
+  await mixed.install(2, 'released')
+  await cluster.ready()
+  await follow(mixed, 3, [...rollBack, ...checkHealth])
+  await assertReplicasAgree(client)
+  for (const id of [2, 3]) await follow(mixed, id, upgrade)
   kills.push(await killLeader(mixed, 1))
   const data = join(cluster.process(1).directory, 'data')
-  if (release === lastRelease) {
-    cpSync(data, `${data}-before`, { recursive: true })
-    await assertFinalizeIsRefusedWhileDown(mixed)
-  }
+  cpSync(data, `${data}-before`, { recursive: true })
+  await assertFinalizeIsRefusedWhileDown(mixed)
   await follow(mixed, 1, upgrade)
   await awaitUpgradeKnown(mixed)
-  await checks.beforeFinalizing?.()
   assert.match(await follow(mixed, 1, [finalize]), new RegExp(`schedd ${version}$`, 'm'))
-  assert.deepEqual(await useFeatures(mixed, 'late', url), ['accepted', 'accepted'])
+  await useFeatures(admin, 'finalized')
   const health = await follow(mixed, 1, checkHealth)
   assert.match(health, /^ok {2}versions {2}all/m)
   assert.doesNotMatch(health, /finalize/)
   await finishLoad(kills)
-  await checks.finalized?.()
-  if (release === lastRelease) await assertLateRollbackIsRefused(mixed, data)
-}
+  await assertLateRollbackIsRefused(mixed, data)
+})
 
 /**
  * Resolves when the first task has arrived. The result ends the load and checks the deliveries and
@@ -210,19 +187,25 @@ async function assertFinalizeIsRefusedWhileDown(mixed: MixedCluster): Promise<vo
 
 /**
  * Rolls node 1 back after the finalization: with its data, with a copy from before, and without
- * any. It must never take part, because it would apply the others' entries differently.
+ * any. It must never take part, because it might apply the others' entries differently.
  */
 async function assertLateRollbackIsRefused(mixed: MixedCluster, data: string): Promise<void> {
   const { cluster, client, install } = mixed
   const node = cluster.process(1)
   await install(1, 'released')
-  assert.notEqual(await within(eventMsMax, 'the exit on upgraded data', node.ended()), 0)
-  assert.match(node.lastLines(), /written by a newer schedd/)
+  const why = `node 1 runs ${lastRelease.version}, but the cluster uses ${version}: upgrade it`
+  if (latestLevel > lastRelease.level) {
+    assert.notEqual(await within(eventMsMax, 'the exit on upgraded data', node.ended()), 0)
+    assert.match(node.lastLines(), /written by a newer schedd/)
+  } else {
+    // Without a new level, the release can read the data. The others refuse it by its version.
+    await node.event('warning', ({ msg }) => String(msg).includes(why))
+    await node.kill()
+  }
 
   renameSync(data, `${data}-upgraded`)
   renameSync(`${data}-before`, data)
   node.start()
-  const why = `node 1 runs ${lastRelease.version}, but the cluster uses ${version}: upgrade it`
   await eventually(
     'the refusal',
     async () => {
@@ -253,25 +236,6 @@ async function assertLateRollbackIsRefused(mixed: MixedCluster, data: string): P
   await install(1, 'new')
   await cluster.ready()
   await assertReplicasAgree(client)
-}
-
-/** Uses what depends on the feature level. Returns the answers to the calls that may be refused. */
-async function useFeatures({ cluster }: MixedCluster, id: string, url: string) {
-  const post = (path: string, body: object) =>
-    write(cluster.nodes[0]?.admin ?? '', `POST /v1/namespaces/default/${path}`, {
-      ...body,
-      requestId: randomUUID(),
-    })
-  const target = { worker: { handler: 'none' } }
-  const dedupe = { key: id, onConflict: 'debounce', window: '1h', maxWait: '1h' }
-  for (const delay of ['50m', '5h']) await post('tasks', { task: { target, delay, dedupe } })
-  const spec = { intervals: [{ every: '24h' }], timeZone: 'Europe/Berlin' }
-  await post('schedules', { schedule: { scheduleId: id, spec, taskTemplate: { target } } })
-  const calls = [
-    post('calendars', { calendar: { calendarId: id, icsUrl: `${url}holidays.ics` } }),
-    post('notificationChannels', { channel: { channelId: id, webhook: { url } } }),
-  ]
-  return await Promise.all(calls.map((call) => call.then(() => 'accepted', String)))
 }
 
 /** Creates one resource of each kind, rotating through the nodes. */

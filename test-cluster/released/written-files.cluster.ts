@@ -13,13 +13,14 @@ import { lastRelease, unpackReleased } from './released-program.ts'
 
 /** Lists all files of a machine by what reads them below. A new kind of file needs a check too. */
 const filesByReader = {
-  start: ['etc/{schedd.yaml,*.key,*.pem}', 'data/{node.json,facts.json,reserve,{wal,state}/*}'],
+  start: [
+    'etc/{schedd.yaml,*.key,*.pem}',
+    'data/{node.json,facts.json,reserve,{lock,wal,state}/*}',
+  ],
   history: ['data/history'],
   schedctl: ['schedctl/*'],
   comparison: ['data/members', 'etc/recovery-stamp.json'],
   restore: ['etc/recovery.yaml', 'backups/*/*.{json,log}', 'backups/*/shard-*'],
-  // The release does not know this folder, and starts beside it.
-  nobody: ['data/lock/*'],
   testRig: ['schedd.yaml/*'],
 }
 

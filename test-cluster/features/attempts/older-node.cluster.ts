@@ -5,11 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { run as runProgram } from '#test-cluster/interfaces/clients/programs'
-import {
-  lastBeforeLevel11,
-  type Release,
-  unpackReleased,
-} from '#test-cluster/released/released-program'
+import { findRelease, type Release, unpackReleased } from '#test-cluster/released/released-program'
 import { clusterFor } from '#test-cluster/rig/cluster-fixture'
 import { orSkip } from '#test-cluster/rig/servers/missing-tool'
 import { pythonClient, pythonEnv, pythonFor } from '#test-cluster/rig/servers/python'
@@ -19,7 +15,7 @@ import { attemptTimeoutMs, stopDuring } from './stop-rows.ts'
 import { runTable } from './table.ts'
 import { backoffMs, dayMs } from './trial.ts'
 
-const release: Release = { version: '0.5.0', commit: 'd5d725b3' }
+const release: Release = findRelease('0.5.0')
 
 const rows: readonly Row[] = [
   {
@@ -67,7 +63,7 @@ test("today's workers on a 0.5.0 node", async (t) => {
 test("Python's jobs and chains work on a node that does not store jobs", async (t) => {
   const python = await pythonFor(t, 'oldest')
   const released =
-    python === undefined ? undefined : await orSkip(t, unpackReleased(lastBeforeLevel11))
+    python === undefined ? undefined : await orSkip(t, unpackReleased(findRelease('0.6.0')))
   if (python === undefined || released === undefined) return
   const of = () => ({ program: () => released })
   const cluster = await clusterFor(t, { nodes: 1, of })

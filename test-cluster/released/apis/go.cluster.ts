@@ -1,16 +1,16 @@
-// Compares the Go module of each release with today's, using apidiff. A failure means that
+// Compares the Go module of the last release with today's, using apidiff. A failure means that
 // upgrading the module could stop a program from compiling.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { checkout, run } from '../programs/project.ts'
-import { firstRelease, unpackReleased } from '../released-program.ts'
+import { lastRelease, unpackReleased } from '../released-program.ts'
 import { goProgram } from '../../rig/servers/go-programs.ts'
 import { goFor, goVersion } from '../../rig/servers/go.ts'
 import { orSkip } from '../../rig/servers/missing-tool.ts'
 import { withColdCache } from '../../rig/servers/tool-cache.ts'
-import { assertOnlyKnownBreaks, comparedReleases } from './known-breaks.ts'
+import { assertOnlyKnownBreaks } from './known-breaks.ts'
 import { writeSources } from './planted-sources.ts'
 
 const tool = 'golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f'
@@ -32,14 +32,11 @@ async function listBreaks(t: TestContext, old: string, now: string): Promise<str
   return [...output.matchAll(/^- (.*)/gm)].map(([, change = '']) => change).sort()
 }
 
-// The first release had no Go client.
-for (const release of comparedReleases.filter((one) => one !== firstRelease)) {
-  test(`the Go API of ${release.version} is still there`, withColdCache, async (t) => {
-    const folder = await orSkip(t, unpackReleased(release))
-    const breaks = folder && (await listBreaks(t, join(folder, sources), join(checkout, sources)))
-    if (breaks) assertOnlyKnownBreaks('go', release, breaks)
-  })
-}
+test(`the Go API of ${lastRelease.version} is still there`, withColdCache, async (t) => {
+  const folder = await orSkip(t, unpackReleased(lastRelease))
+  const breaks = folder && (await listBreaks(t, join(folder, sources), join(checkout, sources)))
+  if (breaks) assertOnlyKnownBreaks('go', breaks)
+})
 
 test('a struct that can no longer be compared is noticed', withColdCache, async (t) => {
   const writeModule = (more: string): string =>

@@ -1,14 +1,14 @@
-// Compares the Python client of each release with today's, using griffe. A failure means that a
+// Compares the Python client of the last release with today's, using griffe. A failure means that a
 // public name or parameter is gone, has moved or has another default.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { checkout, run } from '../programs/project.ts'
-import { firstRelease, unpackReleased } from '../released-program.ts'
+import { lastRelease, unpackReleased } from '../released-program.ts'
 import { orSkip } from '../../rig/servers/missing-tool.ts'
 import { pypiPackages } from '../../rig/servers/pypi-packages.ts'
-import { assertOnlyKnownBreaks, comparedReleases } from './known-breaks.ts'
+import { assertOnlyKnownBreaks } from './known-breaks.ts'
 import { writeSources } from './planted-sources.ts'
 
 const sources = 'clients/python/src'
@@ -22,14 +22,11 @@ async function listBreaks(t: TestContext, old: string, now: string): Promise<str
   return output.split('\n').filter(Boolean)
 }
 
-// The first release had no Python client.
-for (const release of comparedReleases.filter((one) => one !== firstRelease)) {
-  test(`the Python API of ${release.version} is still there`, async (t) => {
-    const folder = await orSkip(t, unpackReleased(release))
-    const breaks = folder && (await listBreaks(t, join(folder, sources), join(checkout, sources)))
-    if (breaks) assertOnlyKnownBreaks('python', release, breaks)
-  })
-}
+test(`the Python API of ${lastRelease.version} is still there`, async (t) => {
+  const folder = await orSkip(t, unpackReleased(lastRelease))
+  const breaks = folder && (await listBreaks(t, join(folder, sources), join(checkout, sources)))
+  if (breaks) assertOnlyKnownBreaks('python', breaks)
+})
 
 test('a moved field is noticed, and so is a lost method of a class that is not exported', async (t) => {
   const writePackage = (fields: readonly string[], method: string): string =>

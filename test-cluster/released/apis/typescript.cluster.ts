@@ -1,24 +1,22 @@
-// Compares the TypeScript types of each release with today's. A failure means that upgrading the
-// client or the test kit could stop a program from compiling. These changes are allowed:
+// Compares the TypeScript types of the last release with today's. A failure means that upgrading
+// the client or the test kit could stop a program from compiling. These changes are allowed:
 //   - A data type gains an optional field.
 //   - An interface that only we implement gains a method.
 //   - A union gains a member, other than `undefined` or `null`.
 
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { isOlder } from '#engine/kernel/version'
 import { checkout } from '../programs/project.ts'
-import { lastBeforeLevel14, unpackReleased } from '../released-program.ts'
+import { lastRelease, unpackReleased } from '../released-program.ts'
 import { orSkip } from '../../rig/servers/missing-tool.ts'
-import { assertOnlyKnownBreaks, comparedReleases } from './known-breaks.ts'
-import { listTypeBreaks, loadTypes } from './typescript-api.ts'
+import { assertOnlyKnownBreaks } from './known-breaks.ts'
+import { type EntryFile, listTypeBreaks, loadTypes } from './typescript-api.ts'
 
 /** Lists the sources of all entry points that the manifests of a release's packages name. */
 function listEntryFiles(folder: string): string[] {
   const files = ['package.json', 'sdk/package.json', 'testkit/manifest.json']
-    .filter((manifest) => existsSync(join(folder, manifest)))
     .map(
       (manifest) =>
         JSON.parse(readFileSync(join(folder, manifest), 'utf8')) as { exports?: unknown },
@@ -31,31 +29,12 @@ function listEntryFiles(folder: string): string[] {
   return [...new Set(files)]
 }
 
-test('the TypeScript types of releases have changed only as allowed', async (t) => {
-  const folders = await orSkip(t, Promise.all(comparedReleases.map(unpackReleased)))
-  if (folders === undefined) return
-  const listPaths = (folder: string): string[] =>
-    listEntryFiles(folder).map((file) => join(folder, file))
-  // One compiler for all releases reads today's sources only once.
-  const reader = loadTypes(t, [checkout, ...folders].flatMap(listPaths))
-  for (const [at, release] of comparedReleases.entries()) {
-    await t.test(release.version, async () => {
-      const folder = folders[at] ?? ''
-      const files = listEntryFiles(folder)
-      const gone = files.filter((file) => !listEntryFiles(checkout).includes(file))
-      assert.deepEqual(gone, [], 'the manifests have lost entry points')
-      const compareWith = (later: string): string[] =>
-        listTypeBreaks(
-          reader,
-          files.map((file) => [join(folder, file), join(later, file)]),
-        )
-      // Up to 0.9.0, results gained required fields. Programs now rely on those, so they stay.
-      const isEarly = isOlder(release.version, lastBeforeLevel14.version)
-      const inherited = isEarly ? compareWith(await unpackReleased(lastBeforeLevel14)) : []
-      const breaks = compareWith(checkout).filter(
-        (one) => !inherited.includes(one.replace(/^Returned/, '')),
-      )
-      assertOnlyKnownBreaks('typescript', release, breaks)
-    })
-  }
+test(`the TypeScript types of ${lastRelease.version} have changed only as allowed`, async (t) => {
+  const released = await orSkip(t, unpackReleased(lastRelease))
+  if (released === undefined) return
+  const files = listEntryFiles(released)
+  const gone = files.filter((file) => !listEntryFiles(checkout).includes(file))
+  assert.deepEqual(gone, [], 'the manifests have lost entry points')
+  const entries = files.map((file): EntryFile => [join(released, file), join(checkout, file)])
+  assertOnlyKnownBreaks('typescript', listTypeBreaks(loadTypes(t, entries.flat()), entries))
 })

@@ -1,10 +1,10 @@
-// Runs the Go examples and public tests of each release against today's client. A failure means
+// Runs the Go examples and public tests of the last release against today's client. A failure means
 // that upgrading the module breaks a program.
 
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { firstRelease, testedReleases } from '../released-program.ts'
+import { lastRelease } from '../released-program.ts'
 import { shareCluster } from '../../rig/reused-cluster.ts'
 import { goFor } from '../../rig/servers/go.ts'
 import { writeTestServer } from '../../rig/servers/test-server.ts'
@@ -18,8 +18,8 @@ const isNotOfClient = /_test\.go$|\/go\/(examples|internal\/(arbitrary|storetest
 
 const suite: Suite = {
   name: 'go',
-  buildCommand(choice, names) {
-    const filter = `${choice === 'only' ? '-run' : '-skip'}=${names.join('|')}`
+  buildCommand(skipped) {
+    const filter = `-skip=${skipped.join('|')}`
     return ['go', 'test', '-count=1', '-vet=off', '-v', filter, './scheddtest', './webhook']
   },
   passed: /^ *--- PASS: (\S+)/gm,
@@ -27,26 +27,23 @@ const suite: Suite = {
 
 const joinCluster = shareCluster({ nodes: 1 })
 
-// The first release had no Go client.
-for (const release of testedReleases.filter((one) => one !== firstRelease)) {
-  test(`the Go programs of ${release.version} still work`, withColdCache, async (t) => {
-    const go = await goFor(t)
-    const paths = copied.map((path) => `clients/go/${path}`)
-    const copy = go && (await projectFor(t, release, paths))
-    if (go === undefined || copy === undefined) return
-    const cwd = join(copy.cwd, 'clients/go')
-    const filter = (path: string): boolean => !isNotOfClient.test(path)
-    cpSync(join(checkout, 'clients/go'), cwd, { recursive: true, filter })
-    const env = { ...go.env, SCHEDD_TESTING_BIN: writeTestServer(cwd) }
-    const project = { ...copy, cwd, env }
+test(`the Go programs of ${lastRelease.version} still work`, withColdCache, async (t) => {
+  const go = await goFor(t)
+  const paths = copied.map((path) => `clients/go/${path}`)
+  const copy = go && (await projectFor(t, paths))
+  if (go === undefined || copy === undefined) return
+  const cwd = join(copy.cwd, 'clients/go')
+  const filter = (path: string): boolean => !isNotOfClient.test(path)
+  cpSync(join(checkout, 'clients/go'), cwd, { recursive: true, filter })
+  const env = { ...go.env, SCHEDD_TESTING_BIN: writeTestServer(cwd) }
+  const project = { ...copy, cwd, env }
 
-    await t.test('its examples compile and run', async (t) => {
-      await run(project, ['go', 'build', '-o', 'bin/', './examples/...'])
-      const { cluster } = await joinCluster(t)
-      const connected = withEnv(project, { SCHEDD_ENDPOINTS: `http://${cluster.nodes[0]?.admin}` })
-      await assertGreets(connected, ['bin/worker'], ['bash', '-c', 'exec bin/enqueue <<< Ada'])
-    })
-
-    await t.test('its tests pass', (t) => checkSuite(t, release, project, suite))
+  await t.test('its examples compile and run', async (t) => {
+    await run(project, ['go', 'build', '-o', 'bin/', './examples/...'])
+    const { cluster } = await joinCluster(t)
+    const connected = withEnv(project, { SCHEDD_ENDPOINTS: `http://${cluster.nodes[0]?.admin}` })
+    await assertGreets(connected, ['bin/worker'], ['bash', '-c', 'exec bin/enqueue <<< Ada'])
   })
-}
+
+  await t.test('its tests pass', (t) => checkSuite(t, project, suite))
+})

@@ -91,7 +91,7 @@ for (const library of ['native', 'okhttp-gson']) {
         return await orSkip(t, Promise.reject(new MissingTool('Maven Central', 'SCHEDD_FETCH=0')))
       }
       const tools = await orSkip(t, findMaven())
-      const project = tools && (await projectFor(t, lastRelease, []))
+      const project = tools && (await projectFor(t, []))
       if (tools === undefined || project === undefined) return
       const { cluster, client, receiver, namespace } = await joinCluster(t)
       const url = `http://${cluster.nodes[0]?.admin}`

@@ -1,4 +1,4 @@
-// The same small program in each language, which compiles with every client since 0.7.0.
+// The same small program in each language, for the last release's client and for today's.
 //
 //   work NAME        runs the job NAME, which returns the order that it got.
 //   send ID NAME…    enqueues each job, with the task id ID.NAME.

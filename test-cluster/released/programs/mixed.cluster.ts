@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { compileCache } from '../../../cli/testing/compile-cache.ts'
-import { hasLevel11, testedReleases, unpackReleased } from '../released-program.ts'
+import { lastRelease, unpackReleased } from '../released-program.ts'
 import { clientFor, clusterFor } from '../../rig/cluster-fixture.ts'
 import { goFor } from '../../rig/servers/go.ts'
 import { orSkip } from '../../rig/servers/missing-tool.ts'
@@ -19,7 +19,7 @@ import { goProgram, nodeProgram, pythonProgram } from './mixed-programs.ts'
 import { checkout, type Project, run, withEnv } from './project.ts'
 
 interface Program {
-  /** The language and the version, such as `go-0.7.0`. It is also the name of its worker's job. */
+  /** The language and the version, such as `go-today`. It is also the name of its worker's job. */
   readonly name: string
   readonly command: readonly string[]
   readonly project: Project
@@ -34,7 +34,7 @@ async function buildPrograms(t: TestContext): Promise<Program[] | undefined> {
   const goSource = join(folder, 'main.go')
   writeFileSync(goSource, goProgram)
   const programs: Program[] = []
-  for (const release of [...testedReleases.filter(hasLevel11), undefined]) {
+  for (const release of [lastRelease, undefined]) {
     const cwd = release === undefined ? checkout : await orSkip(t, unpackReleased(release))
     if (cwd === undefined) return undefined
     const version = release?.version ?? 'today'
@@ -86,8 +86,8 @@ test('every producer reaches every worker without a wait', withColdCache, async 
     assert.deepEqual({ id, state, snoozeCount }, { id, state: 'COMPLETED', snoozeCount: 0 })
     const order = JSON.parse(Buffer.from(result?.data ?? []).toString()) as Record<string, unknown>
     assert.equal(order['number'], 7, id)
-    // Since 0.8.0 a default of Python reaches other languages, and stays unset in Python.
-    if (id.includes('python-0.7.0') || !id.startsWith('python')) continue
+    // A default of Python reaches other languages, and stays unset in Python.
+    if (!id.startsWith('python')) continue
     assert.equal(order['currency'], id.includes('.node') ? 'EUR' : undefined, id)
   }
 })

@@ -1,5 +1,5 @@
-// A project is a temporary copy of a release's examples and tests. It stands for the code of a user
-// who has upgraded the client and changed nothing else.
+// A project is a temporary copy of the last release's examples and tests. It stands for the code of
+// a user who has upgraded the client and changed nothing else.
 
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { compileCache } from '../../../cli/testing/compile-cache.ts'
-import { type Release, unpackReleased } from '../released-program.ts'
+import { lastRelease, unpackReleased } from '../released-program.ts'
 import { orSkip } from '../../rig/servers/missing-tool.ts'
 
 export const checkout: string = join(import.meta.dirname, '../../..')
@@ -23,12 +23,11 @@ export interface Project {
 /** Copies the paths that match the patterns. Skips the test if the git history is missing. */
 export async function projectFor(
   t: TestContext,
-  release: Release,
   patterns: readonly string[],
 ): Promise<Project | undefined> {
-  const released = await orSkip(t, unpackReleased(release))
+  const released = await orSkip(t, unpackReleased(lastRelease))
   if (released === undefined) return undefined
-  const cwd = mkdtempSync(join(tmpdir(), `schedd-${release.version}-`))
+  const cwd = mkdtempSync(join(tmpdir(), `schedd-${lastRelease.version}-`))
   t.after(() => rmSync(cwd, { recursive: true, force: true }))
   for (const path of globSync(patterns, { cwd: released })) {
     cpSync(join(released, path), join(cwd, path), { recursive: true })

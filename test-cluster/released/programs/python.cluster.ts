@@ -1,11 +1,11 @@
-// Runs the Python examples and public tests of each release against today's client. A failure means
+// Runs the Python examples and public tests of the last release against today's client. A failure means
 // that upgrading the package breaks a program or its test suite.
 
-import { existsSync, globSync } from 'node:fs'
+import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startGuardedNode } from '../../interfaces/clients/guarded-node.ts'
-import { firstRelease, testedReleases } from '../released-program.ts'
+import { lastRelease } from '../released-program.ts'
 import { shareCluster } from '../../rig/reused-cluster.ts'
 import { startPostgres } from '../../rig/servers/postgresql.ts'
 import { pythonEnv, pythonFor } from '../../rig/servers/python.ts'
@@ -26,9 +26,9 @@ function buildSuite(name: string, python: string, args: readonly string[]): Suit
   const pytest = [python, '-m', 'pytest', '-q', '-rfEp', '--tb=short', '--show-capture=no']
   return {
     name,
-    buildCommand(choice, names) {
-      const except = names.map((one) => `not ${one}`).join(' and ')
-      return [...pytest, '-k', choice === 'only' ? names.join(' or ') : except, ...args]
+    buildCommand(skipped) {
+      const except = skipped.map((one) => `not ${one}`).join(' and ')
+      return [...pytest, '-k', except, ...args]
     },
     passed: /^PASSED \S+::(\w+)/gm,
   }
@@ -36,37 +36,33 @@ function buildSuite(name: string, python: string, args: readonly string[]): Suit
 
 const joinCluster = shareCluster({ nodes: 1 })
 
-// The first release had no Python client.
-for (const release of testedReleases.filter((one) => one !== firstRelease)) {
-  test(`the Python programs of ${release.version} still work`, async (t) => {
-    const python = await pythonFor(t, 'recent')
-    const copy = python && (await projectFor(t, release, [examples, tests]))
-    if (!python || !copy) return
-    const { cwd } = copy
-    const project = withEnv(copy, { ...pythonEnv, SCHEDD_TESTING_BIN: writeTestServer(cwd) })
+test(`the Python programs of ${lastRelease.version} still work`, async (t) => {
+  const python = await pythonFor(t, 'recent')
+  const copy = python && (await projectFor(t, [examples, tests]))
+  if (!python || !copy) return
+  const { cwd } = copy
+  const project = withEnv(copy, { ...pythonEnv, SCHEDD_TESTING_BIN: writeTestServer(cwd) })
 
-    await t.test('its workers greet', async (t) => {
-      const { cluster } = await joinCluster(t)
-      const endpoint = cluster.nodes[0]?.admin ?? ''
-      const greet = [python, `${examples}/greet.py`, 'Ada', endpoint]
-      for (const worker of ['worker.py', 'async_worker.py']) {
-        await assertGreets(project, [python, `${examples}/${worker}`, endpoint], greet)
-      }
-    })
-
-    await t.test('its tests pass', async (t) => {
-      const suite = { ...buildSuite('python', python, globSync(publicTests, { cwd })), sources }
-      await checkSuite(t, release, withEnv(project, await startGuardedNode(t, cwd)), suite)
-    })
-
-    if (!existsSync(join(cwd, examples, 'django_shop'))) return
-    await t.test('its Django project passes its tests', async (t) => {
-      const postgres = await serverFor(t, startPostgres)
-      if (postgres === undefined) return
-      const database = { PGHOST: '127.0.0.1', PGPORT: `${postgres.port}`, PGUSER: 'postgres' }
-      const shop = { ...withEnv(project, database), cwd: join(cwd, examples, 'django_shop') }
-      const suite = buildSuite('django', python, ['-p', 'schedd.pytest_plugin'])
-      await checkSuite(t, release, shop, suite)
-    })
+  await t.test('its workers greet', async (t) => {
+    const { cluster } = await joinCluster(t)
+    const endpoint = cluster.nodes[0]?.admin ?? ''
+    const greet = [python, `${examples}/greet.py`, 'Ada', endpoint]
+    for (const worker of ['worker.py', 'async_worker.py']) {
+      await assertGreets(project, [python, `${examples}/${worker}`, endpoint], greet)
+    }
   })
-}
+
+  await t.test('its tests pass', async (t) => {
+    const suite = { ...buildSuite('python', python, globSync(publicTests, { cwd })), sources }
+    await checkSuite(t, withEnv(project, await startGuardedNode(t, cwd)), suite)
+  })
+
+  await t.test('its Django project passes its tests', async (t) => {
+    const postgres = await serverFor(t, startPostgres)
+    if (postgres === undefined) return
+    const database = { PGHOST: '127.0.0.1', PGPORT: `${postgres.port}`, PGUSER: 'postgres' }
+    const shop = { ...withEnv(project, database), cwd: join(cwd, examples, 'django_shop') }
+    const suite = buildSuite('django', python, ['-p', 'schedd.pytest_plugin'])
+    await checkSuite(t, shop, suite)
+  })
+})

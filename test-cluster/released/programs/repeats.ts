@@ -1,9 +1,9 @@
-// Most tests of a release live on unchanged, in later releases or in today's sources. They run
-// there, against the same client, so they need not run again for each release.
+// Most tests of the last release live on unchanged in today's sources. They run there, against the
+// same client, so they need not run again.
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Release, releases, testsAllReleases, unpackReleased } from '../released-program.ts'
+import { lastRelease, unpackReleased } from '../released-program.ts'
 import { checkout } from './project.ts'
 
 export interface TestSources {
@@ -22,14 +22,15 @@ function readTests(cwd: string, { files, test }: TestSources): { name: string; c
     }))
 }
 
-/** Lists the release's tests whose code a later test repeats. RELEASED_ALL=1 turns this off. */
-export async function listRepeatedTests(release: Release, sources: TestSources): Promise<string[]> {
-  if (testsAllReleases) return []
-  const later = await Promise.all(releases.slice(releases.indexOf(release) + 1).map(unpackReleased))
-  const laterTests = [...later, checkout].flatMap((folder) => readTests(folder, sources))
-  const laterCode = new Set(laterTests.map(({ code }) => code))
-  const tests = readTests(await unpackReleased(release), sources)
-  const changed = tests.filter(({ code }) => !laterCode.has(code))
+/**
+ * Lists the release's tests whose code today's sources repeat. The comparison ignores the helpers
+ * that a test calls, so the check of a new release turns it off with RELEASED_ALL=1.
+ */
+export async function listRepeatedTests(sources: TestSources): Promise<string[]> {
+  if (process.env['RELEASED_ALL'] === '1') return []
+  const todaysCode = new Set(readTests(checkout, sources).map(({ code }) => code))
+  const tests = readTests(await unpackReleased(lastRelease), sources)
+  const changed = tests.filter(({ code }) => !todaysCode.has(code))
   // Leaving out a name also leaves out the tests whose names contain it.
   return tests
     .map(({ name }) => name)

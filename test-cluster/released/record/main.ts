@@ -25,6 +25,7 @@ import { level12FridaySteps, level12MondaySteps } from '../fill/level-12.ts'
 import { level13FridaySteps, level13MondaySteps } from '../fill/level-13.ts'
 import { level14FridaySteps, level14MondaySteps } from '../fill/level-14.ts'
 import { level15FridaySteps, level15MondaySteps } from '../fill/level-15.ts'
+import { level16FridaySteps, level16MondaySteps } from '../fill/level-16.ts'
 import { editorKey, resources } from '../fill/resources.ts'
 import { schedules } from '../fill/schedules.ts'
 import { receiverPort, type Step } from '../fill/step.ts'
@@ -42,6 +43,7 @@ import { interruptAttempts, removeInBulk, undoDeletion } from './level-12.ts'
 import { refuseAsUnreadable, rerunFinished, reviseContent } from './level-13.ts'
 import { linkCopies, takeSteps, withdrawRenewedRun } from './level-14.ts'
 import { takeParallelSteps, waitForSignals } from './level-15.ts'
+import { beginOverrun, signalLate } from './level-16.ts'
 import { recordRecovery } from './recovery.ts'
 import { lastRelease, unpackReleased } from '../released-program.ts'
 import { ask, asString } from '../rest.ts'
@@ -50,6 +52,7 @@ import { lease, work } from '../executors/work.ts'
 
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
 const mondayMs = Date.parse('2027-03-29T08:10:00Z')
+const overrunPeriodMs = 5 * 60_000
 
 async function runSteps(address: string, steps: readonly Step[]): Promise<void> {
   const refused: string[] = []
@@ -150,6 +153,8 @@ async function record(): Promise<void> {
     await runSteps(friday.address, [...tasks, ...schedules, ...level10Steps, ...level11FridaySteps])
     await runSteps(friday.address, [...level12FridaySteps, ...level13FridaySteps])
     await runSteps(friday.address, [...level14FridaySteps, ...level15FridaySteps])
+    await runSteps(friday.address, level16FridaySteps)
+    await beginOverrun(friday.address)
     await fanOut(friday.address)
     await awaitStableAnswers(friday.address)
     // The second revision waits for the first one's worker, and by Monday for its own.
@@ -157,7 +162,14 @@ async function record(): Promise<void> {
     await awaitArchive(friday)
     await friday.cluster.killAll()
 
-    const monday = await start(mondayMs)
+    // Friday's overrun has been abandoned, so the next one gets more than one period.
+    const early = await start(mondayMs)
+    await beginOverrun(early.address)
+    await awaitStableAnswers(early.address)
+    await awaitArchive(early)
+    await early.cluster.killAll()
+
+    const monday = await start(early.nowMs() + overrunPeriodMs)
     await awaitStableAnswers(monday.address)
     await runSteps(monday.address, level14MondaySteps)
     await takeSteps(monday.address)
@@ -166,6 +178,8 @@ async function record(): Promise<void> {
     await runSteps(monday.address, level15MondaySteps)
     await waitForSignals(monday.address)
     await takeParallelSteps(monday.address)
+    await runSteps(monday.address, level16MondaySteps)
+    await signalLate(monday.address)
     await awaitBundle(backup.location)
     await runSteps(monday.address, [...level12MondaySteps, ...level13MondaySteps])
     await rerunFinished(monday.address)

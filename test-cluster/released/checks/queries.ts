@@ -1,11 +1,11 @@
-// Queries that an earlier release lacked or answered differently. In a cluster with mixed versions,
-// each must either return the right answer or be refused.
+// Queries whose answer a node collects from the leaders of all shards. Each must be right while those
+// leaders run different versions.
 
 import assert from 'node:assert/strict'
-import { eventually } from '../rig/cluster-fixture.ts'
-import { receiverHost } from './fill/step.ts'
-import { getList } from './answers/questions.ts'
-import { ask, askAll, type JsonObject, Refused, asString } from './rest.ts'
+import { eventually } from '../../rig/cluster-fixture.ts'
+import { receiverHost } from '../fill/step.ts'
+import { getList } from '../answers/questions.ts'
+import { ask, askAll, asString, describeIfTransient, type JsonObject } from '../rest.ts'
 
 const home = '/v1/namespaces/queried'
 /** These ids are in creation order, which deliberately differs from their sort order. */
@@ -43,13 +43,13 @@ function buildQueries(middleTime: string): Query[] {
     },
     { path: 'forecast', read: dueCountOf, expected: pending.length },
     {
-      // An older node that ignored the namespace would add the tasks of all others.
+      // A node that ignored the namespace would add the tasks of all others.
       path: 'activity',
       read: (answer) => createdCountOf(answer) <= all.length,
       expected: true,
     },
     {
-      // A period that only older nodes observed must be marked incomplete, and not silently
+      // A period that no running node has observed must be marked incomplete, and not silently
       // undercounted.
       path: 'history',
       read: (answer) =>
@@ -104,20 +104,15 @@ export async function prepareQueries(address: string, port: number): Promise<rea
   return buildQueries(times[pending.length / 2] ?? '')
 }
 
-/**
- * Checks each query's result and returns the refusals. Retries if the node is busy or leaderless.
- */
-export async function askQueries(address: string, queries: readonly Query[]): Promise<string[]> {
-  const refusals: string[] = []
+/** Checks each query's result. Retries if the node is busy or leaderless. */
+export async function assertQueriesAreRight(
+  address: string,
+  queries: readonly Query[],
+): Promise<void> {
   for (const { path, read, expected } of queries) {
     const answer = await eventually(`an answer to ${path}`, () =>
-      askAll(address, `GET ${home}/${path}`).catch((error: unknown) => {
-        if (!(error instanceof Refused)) throw error
-        return [429, 503, 504].includes(error.status) ? error.message : error
-      }),
+      askAll(address, `GET ${home}/${path}`).catch(describeIfTransient),
     )
-    if (answer instanceof Refused) refusals.push(answer.message)
-    else assert.deepEqual(read(answer), expected, `${address}: ${path}`)
+    assert.deepEqual(read(answer), expected, `${address}: ${path}`)
   }
-  return refusals
 }

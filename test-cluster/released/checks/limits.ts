@@ -1,16 +1,16 @@
-// Checks limits during an upgrade. Version 0.7.0 divides them among shards in another way. Nodes
-// 1 and 3 each serve a stream and a poller. Each of these workers has a handler of its own, so a
-// backlog drains only if all four make progress.
+// Checks that limits hold while nodes of two versions hand out each other's permits. Nodes 1 and 3
+// each serve a stream and a poller. Each of these workers has a handler of its own, so a backlog
+// drains only if all four make progress.
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as workFor } from 'node:timers/promises'
 import { type SchedulerClient, Worker } from '#sdk'
-import { eventually } from '../rig/cluster-fixture.ts'
-import { eventMsMax, type MixedCluster } from './mixed-cluster.ts'
-import { rootKey } from './node-at.ts'
-import { getList } from './answers/questions.ts'
-import { ask, asString, type JsonObject } from './rest.ts'
+import { eventually } from '../../rig/cluster-fixture.ts'
+import { eventMsMax, type MixedCluster } from '../mixed-cluster.ts'
+import { rootKey } from '../node-at.ts'
+import { getList } from '../answers/questions.ts'
+import { ask, asString, type JsonObject } from '../rest.ts'
 
 const limits = {
   narrow: { maxConcurrentDispatches: 2 },
@@ -19,19 +19,15 @@ const limits = {
 const queues = Object.keys(limits)
 const handlers = ['stream-1', 'poll-1', 'stream-3', 'poll-3']
 const tasksPerQueue = 16
-/** The bucket and both shards may each hold a token, and finalizing brings a new bucket. */
-const tokensAheadMax = 4
+/** The bucket and both shards may each hold a token. */
+const tokensAheadMax = 3
 
 export async function createLimitedQueues(client: SchedulerClient): Promise<void> {
   for (const [queueId, rateLimit] of Object.entries(limits))
     await client.call('CreateQueue', { queue: { queueId, rateLimit, slowStart: { seconds: 0 } } })
 }
 
-/** Drains one backlog after another, until `isLast` holds at the beginning of one. */
-export async function checkLimits(
-  { cluster, client }: MixedCluster,
-  isLast = (): boolean => true,
-): Promise<void> {
+export async function checkLimits({ cluster, client }: MixedCluster): Promise<void> {
   const [unfinished, running] = [new Set<string>(), new Set<string>()]
   let [runningMax, lastSlowMs, isOver] = [0, 0, false]
   const run = async ({ taskId }: { readonly taskId: string }): Promise<void> => {
@@ -64,7 +60,7 @@ export async function checkLimits(
     }
   }
   const drain = async (): Promise<void> => {
-    const [fromMs, goesOn] = [Date.now(), !isLast()]
+    const fromMs = Date.now()
     const tasks = queues.flatMap((queue) =>
       Array.from({ length: tasksPerQueue }, (_, at) => {
         const handler = handlers[at % handlers.length] ?? ''
@@ -78,7 +74,6 @@ export async function checkLimits(
     assert.ok(runningMax <= limits.narrow.maxConcurrentDispatches, `${runningMax} ran at once`)
     const accrued = (limits.slow.maxDispatchesPerSecond * (lastSlowMs - fromMs)) / 1_000
     assert.ok(tasksPerQueue <= accrued + tokensAheadMax, `the rate allowed only ${accrued}`)
-    if (goesOn) await drain()
   }
   await Promise.all([serve(1), serve(3), drain().finally(() => (isOver = true))])
 }
