@@ -138,10 +138,11 @@ export class SchedulerClient {
   readonly channels: ChannelClient
   /** Notification rules and their alerts. */
   readonly rules: RuleClient
+  /** @internal Workers and jobs share the client's connections and settings through this. */
+  readonly calls: Calls
   private readonly namespace: string
   private readonly autoBatch: boolean
   private readonly cluster: Cluster
-  private readonly calls: Calls
   private readonly batches: TaskBatches
   private readonly batcher: Batcher
   private readonly stickyShard: StickyShard

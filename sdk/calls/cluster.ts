@@ -42,7 +42,7 @@ const dropped = new FinalizationRegistry<ReadonlyMap<string, Connection>>((conne
 })
 
 export class Cluster {
-  private readonly endpoints: readonly string[]
+  readonly endpoints: readonly string[]
   private readonly options: ConnectionOptions
   private readonly connections = new Map<string, Connection>()
   private map: ShardMap | undefined

@@ -18,6 +18,7 @@ import { readProcessSettings } from '../processes/process-options.ts'
 import type { StopOptions, WorkerSettings } from '../worker/worker-types.ts'
 import { leaseTtlMsDefault, stopMsDefault, Worker } from '../worker/worker.ts'
 import { IdleWatch } from '../worker/idle-watch.ts'
+import type { WorkerHost } from '../worker/worker-host.ts'
 import { newWorkerId } from '../worker/worker-id.ts'
 import { Outage } from '../worker/worker-outage.ts'
 import { Suspects } from '../worker/worker-suspects.ts'
@@ -152,8 +153,7 @@ export interface RunningApplication extends AsyncDisposable {
 
 interface Launched {
   readonly running: RunningApplication
-  readonly workers: readonly Worker[]
-  readonly log: ApplicationLog
+  readonly host: WorkerHost
 }
 
 /** In a job process, `start()` returns this in place of a second worker. */
@@ -191,7 +191,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     this.version = options.version || process.env['SCHEDD_APP_VERSION'] || undefined
     this.connection = client
     const ownQueues = new OwnQueues(this, this.declarable.queues)
-    for (const job of jobs) job['join'](this, defaults, ownQueues)
+    for (const job of jobs) job.join(this, defaults, ownQueues)
   }
 
   /** The underlying client, for everything that the jobs API does not cover. */
@@ -255,13 +255,12 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve))
     const unlisten = listenForStop(() => controller.abort())
     try {
-      const { running, workers, log } = await this.launch(options ?? {}, signal)
+      const { running, host } = await this.launch(options ?? {}, signal)
       await Promise.race([stopRequested, running.whenStopped()])
       await running.stop()
       const { leaseTtl, leaseTtlMs = leaseTtlMsDefault } = options ?? {}
       const ttlMs = optionalMs(leaseTtl, 'leaseTtl') ?? leaseTtlMs
-      const warn = (message: string): void => log('WARNING', message)
-      exitBeforeRetries(() => workers.some((worker) => worker['overlapping'].size > 0), ttlMs, warn)
+      exitBeforeRetries(() => host.overlapping.size > 0, ttlMs, host.warn)
     } catch (error) {
       if (!signal.aborted) throw error
     } finally {
@@ -325,10 +324,22 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const settings = readProcessSettings(options, optionalMs(options.killAfter, 'killAfter'))
     const loaded = this.describeLoaded(declarer.revision, options)
     const processes = settings && new PoolProcesses(settings, loaded, log)
-    const workers = this.createWorkers(options, declarer.revision, log, processes)
-    stopWhenIdle(workers, options.idleTimeout, (message) => {
-      log('INFO', message)
-      void stop()
+    let declareFailure: SchedulerError | undefined
+    const host = {
+      ...createHost(options, log, () => void stop()),
+      findStartFailure: () => declareFailure,
+    }
+    const { jobs, queues } = this.selectJobsAndQueues(options, log)
+    const pools = planPools(jobs, queues, options)
+    const { workerId = newWorkerId() } = options
+    const common = this.buildWorkerSettings(options, declarer.revision, log)
+    const { client } = this
+    const workers = pools.map((pool) => {
+      const own = pick(pool, 'concurrency', 'queues', 'handlers')
+      return new Worker(
+        { ...common, ...own, client, workerId: buildPoolId(workerId, pool.suffix) },
+        { ...host, executor: processes?.addPool(pool) },
+      )
     })
     const listPools = () => workers.map((worker) => worker.health)
     const health = options.health && (await serveHealth(options.health, listPools))
@@ -344,16 +355,13 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     }
     const onFailure = (error: Error): void => log('ERROR', `could not declare: ${error.message}`)
     const onFirstFailure = (error: SchedulerError): void => {
-      for (const worker of workers) worker['lastFailure'] = error
+      declareFailure = error
       onFailure(error)
     }
     const call = { signal: AbortSignal.any([signal, stopped.signal]) }
-    const { client } = this
-    const place = [client['cluster']['endpoints'], client['namespace'], this.name].join(' ')
-    const jobs = workers.flatMap((worker) => Object.keys(worker['options'].handlers))
-    registerRunning({ application: this, place, jobs }, stopped.signal, (text) =>
-      log('WARNING', text),
-    )
+    const place = [client.calls.cluster.endpoints, client.calls.namespace, this.name].join(' ')
+    const names = pools.flatMap(({ handlers }) => Object.keys(handlers))
+    registerRunning({ application: this, place, jobs: names }, stopped.signal, host.warn)
     const declareOnce = (): Promise<unknown> => declarer.declare(client, log, call)
     try {
       await processes?.start(signal)
@@ -378,18 +386,13 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const ended = processes && awaitStop()
     const whenStopped = (): Promise<void> => ended ?? awaitStop()
     const running = { healthPort, stop, whenStopped, [Symbol.asyncDispose]: () => stop() }
-    return { running, workers, log }
+    return { running, host }
   }
 
-  /** Creates one worker for each pool. */
-  private createWorkers(
-    options: WorkOptions,
-    revision: string,
-    log: ApplicationLog,
-    processes: PoolProcesses | undefined,
-  ): Worker[] {
+  /** Builds the options that the workers of all pools have in common. */
+  private buildWorkerSettings(options: WorkOptions, revision: string, log: ApplicationLog) {
     const { client, name, version } = this
-    const { workerId = newWorkerId(), leaseTtl, leaseTtlMs } = options
+    const { leaseTtl, leaseTtlMs } = options
     if (leaseTtl !== undefined && leaseTtlMs !== undefined) {
       throw invalidArgument('leaseTtl', 'and leaseTtlMs are the same option: give one')
     }
@@ -399,31 +402,13 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       'schedd/revision': revision,
       'schedd/steps': '2',
     }
-    const common = withoutUnset<Omit<WorkerSettings<object>, 'handlers'>>({
+    return withoutUnset<Omit<WorkerSettings<object>, 'handlers'>>({
       ...pick(options, 'onHandlerError'),
       onError: options.onError ?? ((error) => log('WARNING', error.message)),
       leaseTtlMs: optionalMs(leaseTtl, 'leaseTtl') ?? leaseTtlMs,
-      namespace: client['namespace'],
+      namespace: client.calls.namespace,
       labels: version === undefined ? labels : { ...labels, 'schedd/version': version },
     })
-    const { jobs, queues } = this.selectJobsAndQueues(options, log)
-    const workers = planPools(jobs, queues, options).map((pool) => {
-      const own = pick(pool, 'concurrency', 'queues', 'handlers')
-      const id = buildPoolId(workerId, pool.suffix)
-      const worker = new Worker({ ...common, ...own, client, workerId: id })
-      if (processes !== undefined) worker['useExecutor'](processes.addPool(pool))
-      return worker
-    })
-    // The pools lose their connections together, which is one outage to the user. They also crash
-    // together.
-    const [outage, suspects] = [new Outage(), new Suspects()]
-    for (const worker of workers) {
-      worker['outage'] = outage
-      worker['suspects'] = suspects
-      worker['warn'] = (message) => log('WARNING', message)
-      worker['hasUniqueId'] = options.workerId === undefined
-    }
-    return workers
   }
 
   private selectJobsAndQueues(options: WorkOptions, log: ApplicationLog) {
@@ -442,7 +427,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       const given = Object.hasOwn(attached, name) ? attached[name] : undefined
       if (given === 'elsewhere' || chosen?.includes(queue) === false) continue
       checkHandlers(given ?? {}, `handlers.${name}`)
-      const declaration = { ...job['declaration'], ...given }
+      const declaration = { ...job.declaration, ...given }
       jobs.push({ name, declaration, client, middleware, batchWaitMsMax, warnOnce: warnOnce(log) })
       queues.add(queue)
     }
@@ -481,16 +466,22 @@ function repeat(
   setTimeout(again, 45_000 + 30_000 * Math.random()).unref()
 }
 
-function stopWhenIdle(
-  workers: readonly Worker[],
-  idleTimeout: Duration | undefined,
-  stop: (message: string) => void,
-): void {
-  const idleMs = optionalMs(idleTimeout, 'idleTimeout')
-  if (idleMs === undefined) return
-  const message = `the worker is stopping, because it has had no job for ${idleMs / 1_000} s`
-  const watch = new IdleWatch('idleTimeout', idleMs, () => stop(message))
-  for (const worker of workers) worker['joinIdleWatch'](watch)
+/** Creates the collaborators that the workers of all pools share. */
+function createHost(options: WorkOptions, log: ApplicationLog, stop: () => void): WorkerHost {
+  const idleMs = optionalMs(options.idleTimeout, 'idleTimeout')
+  const watchIdleness = (ms: number): IdleWatch =>
+    new IdleWatch('idleTimeout', ms, () => {
+      log('INFO', `the worker is stopping, because it has had no job for ${ms / 1_000} s`)
+      stop()
+    })
+  return {
+    outage: new Outage(),
+    suspects: new Suspects(),
+    overlapping: new Set(),
+    warn: (message) => log('WARNING', message),
+    hasUniqueId: options.workerId === undefined,
+    idleWatch: idleMs === undefined ? undefined : watchIdleness(idleMs),
+  }
 }
 
 function countRunning(workers: readonly Worker[]): number {
@@ -571,7 +562,7 @@ function checkApplication(options: ApplicationOptions<readonly Job[]>): void {
     names.add(job.name)
     // An owner with the same name is allowed, because a development server may have reloaded the
     // module.
-    const owner = job['owner']?.name ?? name
+    const owner = job.owner?.name ?? name
     if (owner !== name) throw invalidArgument('jobs', `${job.name} belongs to ${owner} already`)
   }
 }

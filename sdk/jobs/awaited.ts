@@ -13,6 +13,8 @@ import { decodeInput, readResult, type Schemas } from './payloads.ts'
 /** The part of a job that provides its name and its input and result types. */
 interface Typed<Input, Result> {
   readonly name: string
+  /** @internal */
+  readonly declaration: Schemas['declaration']
   readonly '~types': { readonly input: Input; readonly result: Result }
 }
 
@@ -77,7 +79,7 @@ export class AwaitedJobs {
       const input =
         one.contentType === chainedContentType
           ? undefined
-          : await decodeInput(schemasOf(job), payload, `the input of "${name}"`)
+          : await decodeInput(job, payload, `the input of "${name}"`)
       yield { name, taskId, input: input as Input, result: await readMemberResult(job, one) }
     }
   }
@@ -105,10 +107,7 @@ export class AwaitedJobs {
   }
 }
 
-/** Reaches a job's schemas through a cast, because its declaration is a private field. */
-const schemasOf = (job: Typed<unknown, unknown>): Schemas => job as unknown as Schemas
-
 function readMemberResult<Result>(job: Typed<unknown, Result>, one: AwaitedTask): Promise<Result> {
   const unusable = (why: string): Error => new InvalidResult(`the result of "${one.name}" ${why}`)
-  return readResult(one.result, schemasOf(job).declaration.output, unusable) as Promise<Result>
+  return readResult(one.result, job.declaration.output, unusable) as Promise<Result>
 }

@@ -18,11 +18,14 @@ export class Step<Given = never, Result = unknown> {
 
   /** This exists only at compile time, to carry the types that link the steps. */
   declare readonly '~step': (input: Given) => Result
-  // oxlint-disable-next-line no-unused-private-class-members -- This file reads it with brackets.
   private readonly planned: Planned<Result>
 
   constructor(planned: Planned<Result>) {
     this.planned = planned
+  }
+
+  static planOf<Result>(step: Step<never, Result>): Planned<Result> {
+    return step.planned
   }
 }
 
@@ -71,9 +74,9 @@ export function chain(first: Member | Group, ...steps: readonly Link[]): Group {
   if (steps.length < 1 || steps.length >= stepsMax) {
     throw invalidArgument('steps', `a chain has 2 to ${stepsMax} steps`)
   }
-  refusePlace((first as Member)['planned'], 0)
+  refusePlace(first instanceof Group ? Group.partsOf(first).planned : Member.planOf(first), 0)
   const later = steps.map((step, previous) => {
-    const planned = toStep(step, previous + 1)['planned']
+    const planned = Step.planOf(toStep(step, previous + 1))
     const isLast = previous === steps.length - 1
     if (!isLast) refusePlace(planned, previous + 1)
     const member = `${positionMark}${previous}`
@@ -82,7 +85,7 @@ export function chain(first: Member | Group, ...steps: readonly Link[]): Group {
     return new Member({ ...planned, task, place: isLast ? planned.place : { after: [member] } })
   })
   const last = later.pop() as Member
-  return new Group(all([first, ...later]), last['planned'], true)
+  return new Group(all([first, ...later]), Member.planOf(last), true)
 }
 
 function toStep(link: Link, position: number): Step {

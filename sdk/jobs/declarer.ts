@@ -63,15 +63,15 @@ export class Declarer {
     })
     const sorted = jobs.toSorted((a, b) => (a.name < b.name ? -1 : 1))
     for (const job of sorted) {
-      const declaration = job['declaration']
+      const declaration = job.declaration
       if (!hasSchedule(declaration)) continue
       const [id, input] = [`${name}:${job.name}`, declaration.scheduleInput]
-      const schedule = await job['buildSchedule'](id, declaration, input, 'scheduleInput')
+      const schedule = await job.buildSchedule(id, declaration, input, 'scheduleInput')
       // With the form, each change of the schema would write the schedule, and undo edits to it.
       const task = { ...schedule.task, contentType: withoutForm(schedule.task?.contentType ?? '') }
       resources.push({ schedule: wireScheduleOf({ ...schedule, task }) })
     }
-    return new Declarer(name, { resources, jobs: sorted.map((job) => job['describe']()) })
+    return new Declarer(name, { resources, jobs: sorted.map((job) => job.describe()) })
   }
 
   async declare(
@@ -80,7 +80,7 @@ export class Declarer {
     options: CallOptions = {},
   ): Promise<DeclareResult> {
     const { application, revision, content } = this
-    const request = { namespace: client['namespace'], application, revision, ...content }
+    const request = { namespace: client.calls.namespace, application, revision, ...content }
     const answer = await client.call('DeclareApplication', request, options)
     const [changes, deferred] = [
       answer.changes.map(toResourceChange),

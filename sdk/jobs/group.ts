@@ -92,20 +92,27 @@ export function all(members: AnyIterable<GroupMember>, options: AllOptions = {})
   return new Members(members, { toleratedFailures, timeoutMs: optionalMs(timeout, 'timeout') })
 }
 
+interface MembersContent {
+  readonly members: AnyIterable<GroupMember>
+  readonly policy: GroupPolicy
+}
+
 /** A set of jobs that run in parallel. */
 export class Members {
   static {
     shareAcrossCopies(Members, 'Members')
   }
 
-  /* oxlint-disable no-unused-private-class-members -- This file reads them with brackets. */
   private readonly members: AnyIterable<GroupMember>
   private readonly policy: GroupPolicy
-  /* oxlint-enable no-unused-private-class-members */
 
   constructor(members: AnyIterable<GroupMember>, policy: GroupPolicy) {
     this.members = members
     this.policy = policy
+  }
+
+  static contentOf(set: Members): MembersContent {
+    return { members: set.members, policy: set.policy }
   }
 
   /**
@@ -114,7 +121,7 @@ export class Members {
    */
   next<Result>(last: Member<Result>): Group<Result> {
     if (!(last instanceof Member)) throw invalidArgument('next', 'takes one job.with(input)')
-    return new Group(this, last['planned'])
+    return new Group(this, Member.planOf(last))
   }
 }
 
@@ -135,6 +142,10 @@ export class Group<Result = unknown> {
     this.isChain = isChain
     this.before = before
     this.planned = planned
+  }
+
+  static partsOf({ before, planned }: Group): { before: Members; planned: Planned<unknown> } {
+    return { before, planned }
   }
 
   /** Resolves with the handle of the last job, once all members are stored. */
@@ -163,10 +174,11 @@ export class Group<Result = unknown> {
  * when several sets have the same parent.
  */
 export function toGroupContent(
-  members: Members,
+  set: Members,
   prefix = '',
 ): { readonly children: AsyncIterable<ChildInput>; readonly policy: GroupPolicy } {
-  return { children: toChildInputs(members['members'], prefix), policy: members['policy'] }
+  const { members, policy } = Members.contentOf(set)
+  return { children: toChildInputs(members, prefix), policy }
 }
 
 async function* toChildInputs(members: AnyIterable<GroupMember>, prefix: string) {
@@ -178,10 +190,15 @@ async function* toChildInputs(members: AnyIterable<GroupMember>, prefix: string)
 }
 
 async function toChildInput(member: GroupMember, position: string): Promise<ChildInput> {
-  if (member instanceof Member || member instanceof Group) {
-    const { task, place } = (member as Member)['planned']
-    const child = { ...place, name: place.name ?? position, task: await task }
-    return member instanceof Group ? { ...child, ...toGroupContent(member['before']) } : child
+  const toChild = async ({ task, place }: Planned<unknown>): Promise<ChildInput> => ({
+    ...place,
+    name: place.name ?? position,
+    task: await task,
+  })
+  if (member instanceof Member) return await toChild(Member.planOf(member))
+  if (member instanceof Group) {
+    const { before, planned } = Group.partsOf(member)
+    return { ...(await toChild(planned)), ...toGroupContent(before) }
   }
   if (member?.task !== undefined) return member
   const advice = 'give job.with(input), all(…).next(job.with(input)) or { name, task }'

@@ -216,7 +216,7 @@ async function changeTasks(
   const client = scope.client()
   const plain = { ...rest, queues: await scope.listQueues() }
   const request = {
-    namespace: client['namespace'],
+    namespace: client.calls.namespace,
     // A redrive refuses a filter with states.
     filter: taskFilterToWire(name === 'retry' ? plain : { ...plain, states }),
     options: toWireBulkOptions(options, name === 'retry' ? repairFields : {}),

@@ -75,14 +75,15 @@ export class Job<
   declare readonly '~step': (input: Given) => Result
   /** The options that were passed to `job()`. */
   private readonly ownOptions: Declaration
-  /** The job's options, including the defaults of its application. */
-  private declaration: Declaration
+  /** @internal The job's options, including the defaults of its application. */
+  declaration: Declaration
   private template: TaskInput
   /** The callback that runs the job's failure handler, if the job has one. */
   private readonly failureCallback: CallbackInput | undefined
   private readonly handles: HandleOwner
   private readonly strictness: Strictness
-  private owner: JobOwner | undefined
+  /** @internal The application that the job has joined. */
+  owner: JobOwner | undefined
   private ownQueues: OwnQueues | undefined
 
   constructor(name: Name, declaration: Declaration) {
@@ -255,8 +256,8 @@ export class Job<
     return { name, declaration, strictness, owner: this.getOwner() }
   }
 
-  /** Makes the job part of an application, whose defaults apply from now on. */
-  protected join(owner: JobOwner, defaults: JobDefaults, ownQueues: OwnQueues): void {
+  /** @internal Makes the job part of an application, whose defaults apply from now on. */
+  join(owner: JobOwner, defaults: JobDefaults, ownQueues: OwnQueues): void {
     const declaration = applyDefaults(defaults, this.ownOptions)
     checkJob(this.name, declaration)
     this.declaration = declaration
@@ -266,8 +267,8 @@ export class Job<
     this.ownQueues = ownQueues
   }
 
-  /** Describes the job to the server, which applies its policy to the tasks of all producers. */
-  protected describe(): MessageInputs['JobDeclaration'] {
+  /** @internal Describes the job to the server, which applies its policy to all its tasks. */
+  describe(): MessageInputs['JobDeclaration'] {
     return {
       jobId: this.name,
       taskTemplate: taskTemplateToWire(this.template),
@@ -276,7 +277,8 @@ export class Job<
     }
   }
 
-  private async buildSchedule(
+  /** @internal `field` names the input in an error. */
+  async buildSchedule(
     scheduleId: string,
     when: JobScheduleOptions,
     input: unknown,

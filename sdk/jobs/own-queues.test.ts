@@ -33,11 +33,8 @@ const cases = {
 for (const [name, { refusal, created }] of Object.entries(cases)) {
   test(`a missing queue is recognized by ${name}`, async (t) => {
     const node = await new FakeNode().start()
-    const client = new SchedulerClient({ endpoints: [node.address] })
-    t.after(async () => {
-      await client.close()
-      node.stop()
-    })
+    using client = new SchedulerClient({ endpoints: [node.address] })
+    t.after(() => node.stop())
     node.answers = { CreateTask: [refusal, {}], CreateQueue: { queue: { queueId: 'mail' } } }
     const queues = new OwnQueues({ name: 'shop', client, queueNames: ['mail'] }, {})
     const sent = queues.send(() => client.call('CreateTask', { task: { queue: 'mail' } }))

@@ -20,7 +20,7 @@ export async function listJobQueues(
   { name, client, queueNames }: QueueOwner,
   jobId: string,
 ): Promise<readonly string[]> {
-  const request = { namespace: client['namespace'], jobId, application: name }
+  const request = { namespace: client.calls.namespace, jobId, application: name }
   return [...new Set([...queueNames, ...(await client.call('GetJobQueues', request)).queues])]
 }
 
@@ -62,7 +62,7 @@ export class OwnQueues {
 
   /** A group's members can be read only once, so this client repeats each call by itself. */
   createGroupClient(): GroupClient {
-    const plain = this.#owner.client['calls']
+    const plain = this.#owner.client.calls
     const calls = Object.create(plain) as Calls
     calls.call = (name, request, options) => this.send(() => plain.call(name, request, options))
     return new GroupClient(calls)

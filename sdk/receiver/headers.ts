@@ -16,7 +16,7 @@ export function getHeader(headers: HeaderSource, name: string): string | undefin
 }
 
 const isHeaders = (headers: HeaderSource): headers is { get(name: string): string | null } =>
-  typeof headers['get'] === 'function'
+  typeof headers.get === 'function'
 
 /**
  * Finds a header's name in any capitalization, because serverless gateways do not lower-case names.

@@ -299,9 +299,11 @@ test('a closed connection suggests TLS only until a node has answered', async (t
     gateway.stop()
   })
   const callClosingNode = () =>
-    client['cluster']
-      ['connection'](address)
-      .unary(methodOf('GetShardMap'), {}, { timeoutMs: 5_000 })
+    client.calls.cluster['connection'](address).unary(
+      methodOf('GetShardMap'),
+      {},
+      { timeoutMs: 5_000 },
+    )
   await assert.rejects(callClosingNode(), /closed the connection.*If the node uses TLS/)
   await assert.rejects(client.getTask('a'), { code: 'UNIMPLEMENTED' })
   await assert.rejects(callClosingNode(), /closed the connection, as a node does while it stops$/)
@@ -441,9 +443,9 @@ test('an abandoned handler can overlap with a retry only if its task may be repe
   stream.assign('again')
   await until(() => contexts.length === 2)
   await worker.stop({ deadlineMs: 0, graceMs: 0 })
-  assert.deepEqual([worker.health.running, worker['overlapping'].size], [2, 1])
+  assert.deepEqual([worker.health.running, worker['host'].overlapping.size], [2, 1])
   end(undefined)
-  await until(() => worker['overlapping'].size === 0)
+  await until(() => worker['host'].overlapping.size === 0)
 })
 
 test('after reconnecting, a worker lists its leases and resends unconfirmed outcomes (CLIENT-12)', async (t) => {

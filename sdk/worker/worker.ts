@@ -16,29 +16,22 @@ import { invalidArgument, SchedulerError } from '../base/errors.ts'
 import { defaultBatchLimits, securityFields } from '../calls/options.ts'
 import { defaultRetryPolicy, delayMs } from '../calls/call-retry-policy.ts'
 import { createClientSecurity, type SecurityOptions } from '../calls/security.ts'
-import { logWarning, surviveBrokenOutput } from '../base/process-log.ts'
+import { surviveBrokenOutput } from '../base/process-log.ts'
 import { elsewhere, shape } from '../base/shape.ts'
 import { createWarningEmitter, type Warning } from '../base/warnings.ts'
 import { wireDuration } from '../base/wire-values.ts'
 import {
-  type Executor,
   type Handlers,
   logFailure,
   overdueAfterMs,
   type Reporting,
   WorkerAttempt,
 } from './worker-attempt.ts'
-import { IdleWatch } from './idle-watch.ts'
+import { createStandaloneHost, type WorkerHost } from './worker-host.ts'
 import { newWorkerId } from './worker-id.ts'
-import { Outage } from './worker-outage.ts'
 import { AttemptAborted, buildAbandonedOutcome } from './worker-outcomes.ts'
 import { type Assignment, type HeldLease, type Hello, WorkerStream } from './worker-stream.ts'
-import {
-  buildSuspectSnooze,
-  computeStartPauseMs,
-  mustRunApart,
-  Suspects,
-} from './worker-suspects.ts'
+import { buildSuspectSnooze, computeStartPauseMs, mustRunApart } from './worker-suspects.ts'
 import type { StopOptions, WorkerHealth, WorkerOptions } from './worker-types.ts'
 import { WorkerLeases } from './worker-leases.ts'
 import { addReason } from './worker-readiness.ts'
@@ -87,6 +80,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** Identifies the worker to the cluster. */
   readonly workerId: string
   private readonly options: WorkerOptions<Payloads>
+  private readonly host: WorkerHost
   private readonly concurrency: number
   private readonly cluster: Cluster
   private readonly onWarning: (warning: Warning) => void
@@ -102,7 +96,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     stream: () => this.stream,
     makeRoom: (attempt) => this.makeRoom(attempt),
     reportProblem: (code, message) => this.reportProblem(code, message),
-    warn: (message) => this.warn(message),
+    warn: (message) => this.host.warn(message),
   })
   private readonly reporter = new WorkerReporter({
     stream: () => this.stream,
@@ -111,17 +105,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     onError: (error) => this.onError?.(error),
     reportProblem: (code, message, cause) => this.reportProblem(code, message, cause),
   })
-  /** An application replaces these two with ones that all its pools share. */
-  private outage = new Outage()
-  private suspects = new Suspects()
-  /** An application replaces this with its own log. */
-  private warn = (message: string): void => logWarning(`schedd worker: ${message}`)
   /** This is aborted when the worker begins to stop. All handlers share its signal. */
   private readonly shutdown = new AbortController()
-  /** The attempts that `stop` has handed back for a retry, and whose handlers are still running. */
-  private readonly overlapping = new Set<WorkerAttempt>()
-  /** With an id that the user chose, another process may have received this worker's leases. */
-  private hasUniqueId: boolean
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
@@ -137,7 +122,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** When the current node accepted the stream; infinite until then. */
   private welcomedMs = Number.POSITIVE_INFINITY
   private wasWelcomed = false
-  /** Why the last stream ended. An application also puts a failed first declaration here. */
+  /** Why the last stream ended. */
   private lastFailure: SchedulerError | undefined
   private timer: NodeJS.Timeout | undefined
   private stopping: Promise<void> | undefined
@@ -145,12 +130,13 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** Settles the promise that `start` returned. */
   private started: { resolve: () => void; reject: (error: Error) => void } | undefined
   private onDrained: (() => void) | undefined
-  private executor: Executor | undefined
-  private idleWatch: IdleWatch | undefined
   private markStopped = (): void => {}
   private readonly stopped = new Promise<void>((resolve) => (this.markStopped = resolve))
 
-  constructor(options: WorkerOptions<Payloads>) {
+  constructor(options: WorkerOptions<Payloads>)
+  /** @internal An application passes the collaborators that its pools share. */
+  constructor(options: WorkerOptions<Payloads>, host: WorkerHost)
+  constructor(options: WorkerOptions<Payloads>, host?: WorkerHost) {
     checkNames(options, '')
     const { concurrency = concurrencyDefault, handlers } = options
     if (!(Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= concurrencyMax)) {
@@ -164,10 +150,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       const why = `of ${concurrency} leaves no room for a batch of ${name}`
       throw invalidArgument('concurrency', `${why}: give at least ${batch.size}`)
     }
-    if (options.idleTimeoutMs !== undefined)
-      this.joinIdleWatch(
-        new IdleWatch('idleTimeoutMs', options.idleTimeoutMs, () => void this.stop()),
-      )
+    this.host = host ?? createStandaloneHost(options, () => void this.stop())
     setMaxListeners(0, this.shutdown.signal)
     this.options = options
     this.onError = options.onError && guardCallback('onError', options.onError.bind(options))
@@ -177,16 +160,16 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const lentMax = Math.min(lentPerSlotMax * concurrency, concurrencyMax - concurrency)
     this.slots = new WorkerSlots(concurrency, lentMax, () => this.giveCredit())
     this.workerId = options.workerId ?? newWorkerId()
-    this.hasUniqueId = options.workerId === undefined
     this.cluster =
       options.client === undefined
         ? new Cluster(options.endpoints, {
             security: createClientSecurity(applySchemes(options)),
             batchesInFlightMax: defaultBatchLimits.inFlightMax,
           })
-        : options.client['cluster']
-    this.onWarning = options.client?.['calls'].defaults.onWarning ?? createWarningEmitter()
-    if (options.namespace === undefined) warnOfOtherNamespace(options.client?.['namespace'])
+        : options.client.calls.cluster
+    this.onWarning = options.client?.calls.defaults.onWarning ?? createWarningEmitter()
+    if (options.namespace === undefined) warnOfOtherNamespace(options.client?.calls.namespace)
+    this.registerWithHost()
   }
 
   /** Tries nodes in turn, and resolves when one accepts the worker. Rejects on invalid options. */
@@ -223,9 +206,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** Describes the worker's state, for a health check. */
   get health(): WorkerHealth {
     const { running, concurrency } = this
-    const refusal = this.state === 'running' && this.executor?.refusal
+    const refusal = this.state === 'running' && this.host.executor?.refusal
     if (refusal) return { status: refusal.status, running, concurrency, reason: refusal.reason }
-    return addReason({ status: this.findStatus(), running, concurrency }, this.lastFailure)
+    const failure = this.lastFailure ?? this.host.findStartFailure?.()
+    return addReason({ status: this.findStatus(), running, concurrency }, failure)
   }
 
   private findStatus(): WorkerHealth['status'] {
@@ -239,23 +223,18 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     return [...this.attempts.values()].filter(({ isOverdue }) => isOverdue).length
   }
 
-  /** An application calls this too, with one watch for all its pools. */
-  private joinIdleWatch(watch: IdleWatch): void {
-    this.idleWatch = watch
+  private registerWithHost(): void {
+    const { idleWatch, executor } = this.host
     const isWaiting = (): boolean => this.state === 'running' && Number.isFinite(this.welcomedMs)
-    watch.add({
+    idleWatch?.add({
       isEmpty: () => isWaiting() && this.attempts.size === 0 && this.countFreeSlots() > 0,
       ping: () => this.stream?.caughtUp(),
     })
-  }
-
-  /** An application calls this before the start, if the pool's jobs run in processes. */
-  protected useExecutor(executor: Executor): void {
-    this.executor = executor
+    if (executor === undefined) return
     executor.onRoom = () => {
       this.giveCredit()
       // While the worker could ask for no task, it did not know whether its queues were empty.
-      if (this.attempts.size === 0) this.idleWatch?.restart()
+      if (this.attempts.size === 0) idleWatch?.restart()
     }
   }
 
@@ -288,7 +267,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       },
       overdueCount: () => this.countOverdue(),
       onRenewed: (sentMs, ttlMs, unrenewed) => this.leases.handleRenewal(sentMs, ttlMs, unrenewed),
-      onShardsMissing: () => this.idleWatch?.restart(),
+      onShardsMissing: () => this.host.idleWatch?.restart(),
       onInquiry: (inquiry) => this.leases.answerInquiry(inquiry),
       onStall: (lateMs, ttlMs) => this.leases.reportStall(lateMs, ttlMs),
       onAssignment: (assignment) => this.handleAssignment(assignment),
@@ -312,7 +291,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       capacity: this.concurrency,
       reportsStops: true,
       reportsTimeouts: true,
-      answersInquiries: this.hasUniqueId,
+      answersInquiries: this.host.hasUniqueId,
       reconnects: this.wasWelcomed,
       heldLeases: [...this.attempts.values()]
         .filter(({ isRevoked }) => !isRevoked)
@@ -324,8 +303,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     connection.markResponsive()
     this.welcomedMs = monotonicMs()
     this.wasWelcomed = true
-    this.outage.end()
-    this.idleWatch?.restart()
+    this.host.outage.end()
+    this.host.idleWatch?.restart()
     this.started?.resolve()
     for (const { taskId, leaseToken } of lost) {
       const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
@@ -351,7 +330,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       this.fail(error)
       return
     }
-    if (this.outage.record(error)) this.onError?.(error)
+    if (this.host.outage.record(error)) this.onError?.(error)
     if (monotonicMs() - this.welcomedMs >= steadyMs) this.failures = 0
     this.welcomedMs = Number.POSITIVE_INFINITY
     this.failures += 1
@@ -370,7 +349,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
    */
   private reportProblem(code: string, message: string, cause?: Error): void {
     const { onError } = this
-    if (onError === undefined) this.warn(message)
+    if (onError === undefined) this.host.warn(message)
     else onError(new SchedulerError(code, message, { tryAgain: 'no', cause }))
   }
 
@@ -389,7 +368,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   }
 
   private countFreeSlots(): number {
-    return Math.min(this.slots.freeCount, this.executor?.countRoom() ?? Infinity)
+    return Math.min(this.slots.freeCount, this.host.executor?.countRoom() ?? Infinity)
   }
 
   private handleAssignment(assignment: Assignment): void {
@@ -407,7 +386,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** Runs a task that has lost its last worker, or puts it off (CLIENT-31). */
   private runSuspect(attempt: WorkerAttempt): void {
-    if (!this.suspects.admit(attempt)) {
+    if (!this.host.suspects.admit(attempt)) {
       attempt.outcome = buildSuspectSnooze()
       this.reporter.reportOutcome(attempt)
       return
@@ -433,10 +412,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       failed: this.onHandlerError,
       slot,
     }
-    const outcome = await attempt.run(handlers as Handlers, reporting, delayMs, this.executor)
+    const outcome = await attempt.run(handlers as Handlers, reporting, delayMs, this.host.executor)
     this.running -= 1
     slot.leave()
-    this.overlapping.delete(attempt)
+    this.host.overlapping.delete(attempt)
     // `stop` has abandoned this handler, and has already set the attempt's outcome.
     if (attempt.outcome !== undefined) return
     attempt.outcome = outcome
@@ -460,12 +439,12 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.makeRoom(attempt)
     if (this.attempts.size > 0) return
     this.onDrained?.()
-    this.idleWatch?.restart()
+    this.host.idleWatch?.restart()
   }
 
   private makeRoom(attempt: WorkerAttempt): void {
     this.keepingSlots.delete(attempt)
-    if (attempt.lostWorkerCount > 0) this.suspects.remove(attempt)
+    if (attempt.lostWorkerCount > 0) this.host.suspects.remove(attempt)
     this.giveCredit()
   }
 
@@ -479,7 +458,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.state = 'draining'
     this.stream?.write({ drain: {} })
     this.shutdown.abort(new AttemptAborted('WORKER_STOPPED'))
-    this.executor?.announceStop()
+    this.host.executor?.announceStop()
     for (const { batch } of Object.values(this.options.handlers as Handlers)) batch?.flush()
     // Assignments that were in transit arrive before `caughtUp` resolves, and are released.
     const awaitDrained = async (): Promise<void> => {
@@ -498,7 +477,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   }
 
   private async giveUpHandlers(): Promise<void> {
-    if (this.executor !== undefined) return await this.executor.close()
+    if (this.host.executor !== undefined) return await this.host.executor.close()
     for (const attempt of this.attempts.values()) this.abandon(attempt)
   }
 
@@ -509,7 +488,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
    */
   private abandon(attempt: WorkerAttempt): void {
     if (attempt.outcome !== undefined) return
-    if (attempt.mayBeRetried) this.overlapping.add(attempt)
+    if (attempt.mayBeRetried) this.host.overlapping.add(attempt)
     attempt.output?.close()
     attempt.outcome = buildAbandonedOutcome(this.options.leaseTtlMs ?? leaseTtlMsDefault)
     if (attempt.isRevoked || attempt.isCancelled) this.forget(attempt)

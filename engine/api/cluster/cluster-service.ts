@@ -244,7 +244,7 @@ function chooseTransferTarget(
   if (preferred !== undefined && isFit(preferred)) return preferred
   const [best] = replicas
     .filter(({ nodeId, role, alive }) => alive && role === 'REPLICA_ROLE_FOLLOWER' && isFit(nodeId))
-    .sort((a, b) => Number(b['matchIndex']) - Number(a['matchIndex']))
+    .sort((a, b) => Number(b.matchIndex) - Number(a.matchIndex))
   return best?.nodeId ?? leaderNodeId
 }
 

@@ -202,8 +202,11 @@ function isOptional({ flags, valueDeclaration }: Declared): boolean {
   return (node.questionToken ?? node.initializer ?? node.dotDotDotToken) !== undefined
 }
 
-function isPrivate({ name, valueDeclaration }: Declared): boolean {
-  const node = valueDeclaration?.resolve()
+function isPrivate({ name, declarations }: Declared): boolean {
+  const node = declarations[0]?.resolve()
   const flags = node !== undefined && 'modifierFlags' in node ? Number(node.modifierFlags) : 0
-  return name.includes('#') || (flags & ModifierFlags.Private) !== 0
+  // The build leaves internal members out of the published types.
+  const comment = node?.getSourceFile().text.slice(node.pos, node.getStart()) ?? ''
+  const isHidden = (flags & (ModifierFlags.Private | ModifierFlags.Protected)) !== 0
+  return name.includes('#') || isHidden || comment.includes('@internal')
 }
