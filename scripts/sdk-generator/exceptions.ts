@@ -189,7 +189,7 @@ const schedules: Readonly<Record<string, View>> = {
         as: 'TaskTemplate',
         always: true,
         check: 'checkTaskInput',
-        input: { type: "TemplateInput & Pick<TaskChanges, 'jitter'>" },
+        input: { type: 'TemplateInput' },
       },
       overlapPolicy: 'overlap',
       catchup: { always: true, input: { code: "catchupPolicyToWire(VALUE ?? {}, 'catchup')" } },

@@ -663,7 +663,7 @@ export interface ScheduleSettings
    */
   readonly metadata?: Readonly<Record<string, string>>
   /** The task that each run creates. */
-  readonly task?: TemplateInput & Pick<TaskChanges, 'jitter'>
+  readonly task?: TemplateInput
   /** What happens to an occurrence while earlier runs are unfinished. The default is SKIP. */
   readonly overlap?: OverlapPolicy
   /**
@@ -707,7 +707,7 @@ export interface ScheduleInput extends ScheduleSettings {
    */
   readonly scheduleId?: string
   /** The task that each run creates. */
-  readonly task: TemplateInput & Pick<TaskChanges, 'jitter'>
+  readonly task: TemplateInput
   /** Creates it PAUSED, with this reason. */
   readonly pausedFor?: string
 }

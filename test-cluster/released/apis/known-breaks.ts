@@ -8,7 +8,10 @@ import { lastRelease } from '../released-program.ts'
 type Language = 'typescript' | 'python' | 'go'
 
 const knownBreaks: Readonly<Record<Language, readonly RegExp[]>> = {
-  typescript: [],
+  typescript: [
+    // It had no effect in a schedule's template, and is now refused there.
+    /^TemplateInput\.jitter is gone/,
+  ],
   python: [
     // This field follows the dozens that it inherits, so it moves whenever its base gains one. A
     // new release keeps this entry.
