@@ -17,7 +17,7 @@ export interface Field {
   readonly help?: ComponentChildren
   /** Parts of request paths, such as `webhook.url`, whose errors are shown at this field. */
   readonly api?: string | readonly string[]
-  /** A checkbox has the value `true` or is empty. A file's value is its text. */
+  /** A checkbox has the value `true` or is empty. A file is an iCalendar file, and has its text. */
   readonly type?: 'password' | 'checkbox' | 'file'
   readonly choices?: readonly (string | readonly [value: string, label: string])[]
   readonly suggestions?: readonly string[]
@@ -151,8 +151,7 @@ function renderControl(
   }
   if (type === 'file') {
     const onChange = ({ currentTarget }: Event): void => {
-      const [file] = (currentTarget as HTMLInputElement).files ?? []
-      void Promise.resolve(file?.text() ?? '').then((content) => set(name, content))
+      void readChosenCalendar(currentTarget as HTMLInputElement).then((text) => set(name, text))
     }
     return h('input', { ...common, type, onChange })
   }
@@ -175,4 +174,23 @@ function renderControl(
   if (type === 'password') return h('input', { ...text, type, autoComplete: 'new-password' })
   const list = field.suggestions === undefined ? undefined : `${id}-list`
   return h('input', { ...text, type: 'text', autoComplete: 'off', list })
+}
+
+/**
+ * The input is invalid while its file is being read, and stays so if that fails. The browser then
+ * says why, and does not submit the form without the file.
+ */
+async function readChosenCalendar(input: HTMLInputElement): Promise<string> {
+  const [file] = input.files ?? []
+  input.setCustomValidity(file === undefined ? '' : `${file.name} is still being read`)
+  if (file === undefined) return ''
+  try {
+    const text = await (await import('./calendar-file.ts')).readCalendarFile(file)
+    input.setCustomValidity('')
+    return text
+  } catch (error) {
+    input.setCustomValidity((error as Error).message)
+    input.reportValidity()
+    return ''
+  }
 }

@@ -91,7 +91,9 @@ async function compile(): Promise<(readonly [string, Buffer])[]> {
       minify: true,
       format: 'esm',
       charset: 'utf8',
-      banner: { js: "// Includes Preact, uPlot, yaml or zod, each under its package's license." },
+      banner: {
+        js: '// Includes Preact, uPlot, yaml, zod or @exodus/bytes, each under its own license.',
+      },
       write: false,
       logLevel: 'silent',
     })

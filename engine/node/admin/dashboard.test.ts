@@ -45,6 +45,7 @@ test('the scripts that load on demand exist, and have names that change with the
   }
   const shapes = [...names].map((name) => name.replace(/-[A-Z\d]{8}\.js$/, '-HASH.js'))
   assert.deepEqual(shapes.filter((name) => name !== 'chunk-HASH.js').toSorted(), [
+    'calendar-file-HASH.js',
     'forecast-HASH.js',
     'input-check-HASH.js',
     'main.js',

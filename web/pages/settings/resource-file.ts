@@ -10,6 +10,7 @@ import {
   SourceError,
   type ParsedResource,
 } from '#cli/resource-documents'
+import { readText } from '#proto/text'
 import type { Message } from '#web/messages'
 
 /**
@@ -39,19 +40,12 @@ export function formatResourceFile(exported: readonly Resource[], format: 'yaml'
 const withoutEmptyLists = (name: string, value: unknown): unknown =>
   Array.isArray(value) && value.length === 0 && name !== 'resources' ? undefined : value
 
-/**
- * Reads files and joins them into one multi-document YAML text. Like schedctl, it accepts only
- * UTF-8, or UTF-16 with a byte order mark.
- */
+/** Reads files and joins them into one multi-document YAML text. */
 export async function readFiles(files: readonly File[]): Promise<string> {
   const texts = files.map(async (file) => {
-    const bytes = new Uint8Array(await file.arrayBuffer())
-    const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.subarray(0, 2).join()]
-    try {
-      return new TextDecoder(encoding ?? 'utf-8', { fatal: true }).decode(bytes)
-    } catch {
-      throw new Error(`${file.name} is not UTF-8. Save it as UTF-8.`)
-    }
+    const text = readText(new Uint8Array(await file.arrayBuffer()))
+    if (!text.ok) throw new Error(`${file.name} cannot be read: ${text.wrong}; ${text.howToFix}`)
+    return text.value
   })
   return (await Promise.all(texts)).join('\n---\n')
 }
