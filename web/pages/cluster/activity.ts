@@ -37,8 +37,7 @@ export function ActivityCharts(
   })
   const { missingShardCount } = value
   const warning =
-    `The charts leave out ${plural(missingShardCount, 'shard')}, ` +
-    'whose nodes do not answer or run an older version.'
+    `The charts leave out ${plural(missingShardCount, 'shard')}, ` + 'whose nodes do not answer.'
   return h(
     'div',
     { class: 'stack activity' },

@@ -127,7 +127,7 @@ function nodeTable({ nodes = [], answeringNodeId }: Status, changed?: Reload): C
 }
 
 function renderLoad({ threadUtilization = 0, inPeak, postponedWork = 0 }: Node): ComponentChildren {
-  // A node that is down, or runs an older version, reports nothing.
+  // A node that is down reports nothing.
   if (threadUtilization === 0) return '–'
   const percent = (share: number): string => `${Math.round(100 * share)}%`
   const note = { class: 'note', title: 'The postponed work, as a share of its limit' }

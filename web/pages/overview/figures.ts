@@ -34,10 +34,7 @@ export function Figures(props: {
     )
   })
   return loaded(counts, (all) => {
-    // Until an upgrade from 0.10.0 is finalized, only the queues count their snoozed tasks.
-    const snoozed =
-      countSnoozed(all) ||
-      queues.reduce((sum, { stats }) => sum + Number(stats?.snoozedCount ?? 0), 0)
+    const snoozed = countSnoozed(all)
     const ofState = (
       name: string,
       states: string,

@@ -197,9 +197,8 @@ const csvColumns: CsvColumns<Schedule> = {
   'last failure': ({ stats }) => stats?.lastFailure?.endTime,
 }
 
-/** Falls back to the raw spec, because nodes of older versions do not send a summary. */
 const renderTimes = ({ specSummary, spec }: Schedule): ComponentChildren =>
-  h('span', { title: specText(spec) }, specSummary || specText(spec))
+  h('span', { title: specText(spec) }, specSummary)
 
 function renderLastOutcomes({
   stats: { lastSuccess, lastFailure } = {},

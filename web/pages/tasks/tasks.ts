@@ -178,7 +178,7 @@ function useTasks(route: Route) {
   if (error === undefined || !isOrderRefused(error) || order === 'none')
     return { paged, order, download }
   if (error !== refusal) {
-    const hasIndex = order === 'newest' && started.length > 0 && error.status !== 'UNIMPLEMENTED'
+    const hasIndex = order === 'newest' && started.length > 0
     fallbacks.set(name, hasIndex ? 'started' : 'none')
     setRefusal(error)
     setTimeout(() => void paged.reload())
@@ -188,10 +188,10 @@ function useTasks(route: Route) {
 
 /**
  * Returns true if the server cannot sort as requested. That happens while the index of creation
- * times is not yet built, or while a node of an older version leads a shard.
+ * times is being built, after the cluster has opened old data.
  */
-function isOrderRefused({ status, violations }: ApiError): boolean {
-  return status === 'UNIMPLEMENTED' || violations.some(({ field }) => field === 'order_by')
+function isOrderRefused({ violations }: ApiError): boolean {
+  return violations.some(({ field }) => field === 'order_by')
 }
 
 function orderNote(route: Route, order: Order): ComponentChildren {
@@ -206,8 +206,8 @@ function orderNote(route: Route, order: Order): ComponentChildren {
     ],
     newest: ['Newest first. See also ', upcoming, ', soonest first.'],
     started: [
-      'Newest first. Tasks that have not started are too many to sort in until the upgrade is ',
-      'finalized and their index is built: see ',
+      'Newest first. Tasks that have not started are too many to sort in until their index is ',
+      'built: see ',
       upcoming,
       '.',
     ],
