@@ -162,7 +162,7 @@ function readablePayload(payload: string, { contentType }: Json): [string, unkno
 
 /** Decodes base64 as UTF-8, or returns undefined if the bytes are not valid UTF-8. */
 function decodeBase64Text(base64: string): string | undefined {
-  const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
+  const bytes = Uint8Array.fromBase64(base64)
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
   } catch {

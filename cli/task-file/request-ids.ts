@@ -11,7 +11,7 @@
 
 import { createHash } from 'node:crypto'
 import { optionColumns } from './columns.ts'
-import { isObject, isRawJSON, parseExactJson } from './rows.ts'
+import { isObject, parseExactJson } from './rows.ts'
 
 export type Values = Record<string, string | true | string[] | undefined>
 
@@ -56,7 +56,7 @@ export function normalizePayload(text: string): string {
 }
 
 function formatSorted(value: unknown): string {
-  if (isRawJSON(value)) return value.rawJSON.replace(/\.0+$|(\.\d*[1-9])0+$/, '$1')
+  if (JSON.isRawJSON(value)) return value.rawJSON.replace(/\.0+$|(\.\d*[1-9])0+$/, '$1')
   if (Array.isArray(value)) return `[${value.map(formatSorted).join()}]`
   if (!isObject(value)) return JSON.stringify(value)
   const members = Object.entries(value).sort(byName)

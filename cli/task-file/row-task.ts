@@ -15,7 +15,7 @@ import {
 } from './columns.ts'
 import { Notation } from './notation.ts'
 import { hashAsWritten, hashByMeaning, sha256, type Values } from './request-ids.ts'
-import { type Cells, parseExactJson, isObject, isRawJSON, rawJSON } from './rows.ts'
+import { type Cells, parseExactJson, isObject } from './rows.ts'
 
 export interface Defaults {
   readonly values: Readonly<Values>
@@ -272,7 +272,7 @@ function parseListCell(
 }
 
 export function parseTextCell(name: string, value: unknown): string {
-  if (isRawJSON(value)) return value.rawJSON
+  if (JSON.isRawJSON(value)) return value.rawJSON
   if (typeof value === 'string' || typeof value === 'boolean') return String(value).trim()
   throw invalidCellError(name, value, 'a text', 'write it as the value of its option, in quotes')
 }
@@ -293,7 +293,7 @@ function convertCell(name: string, value: unknown, as: ValueType, notation: Nota
   if (as === 'boolean') return parseBooleanCell(name, value)
   if (as === 'number') {
     const number = notation.readNumber(name, value)
-    if (number !== undefined) return rawJSON(number)
+    if (number !== undefined) return JSON.rawJSON(number)
     const remedy = 'write it without a unit or leading zeros, check --decimal, or keep it as text'
     throw invalidCellError(name, value, 'a number', remedy)
   }

@@ -82,19 +82,13 @@ async function* readJsonRows(texts: Texts): AsyncGenerator<Row[]> {
   yield parseJsonRow(open, line)
 }
 
-/** TypeScript does not declare these yet. */
-export const { rawJSON, isRawJSON } = JSON as unknown as {
-  rawJSON: (text: string) => unknown
-  isRawJSON: (value: unknown) => value is { readonly rawJSON: string }
-}
-
 export const parseExactJson = (text: string): unknown =>
-  JSON.parse(text, (_, value: unknown, context?: { source: string }) =>
-    typeof value === 'number' ? rawJSON(context?.source ?? '') : value,
+  JSON.parse(text, (_, value: unknown, { source = '' }) =>
+    typeof value === 'number' ? JSON.rawJSON(source) : value,
   )
 
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !isRawJSON(value)
+  typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
 
 function parseJsonRow(text: string, line: number): Row[] {
   if (text.trim() === '') return []

@@ -25,8 +25,7 @@ const unstableCodeText =
 const outdatedText = 'a new job process has found newly deployed code'
 
 export class PoolProcesses {
-  #markOutdated = (): void => {}
-  readonly #outdated = new Promise<void>((resolve) => (this.#markOutdated = resolve))
+  readonly #outdated = Promise.withResolvers<void>()
   readonly #settings: ProcessSettings
   readonly #application: LoadedApplication
   readonly #log: ApplicationLog
@@ -89,7 +88,7 @@ export class PoolProcesses {
 
   /** Resolves once new code has been found, and the jobs that were running then have ended. */
   async whenDrainedForDeploy(): Promise<void> {
-    await this.#outdated
+    await this.#outdated.promise
     await Promise.all(this.#pools.map((pool) => pool.whenEmpty()))
   }
 
@@ -110,7 +109,7 @@ export class PoolProcesses {
     if (!this.#isOutdated)
       this.#log('WARNING', `${outdatedText}, so the worker finishes its jobs and then stops`)
     this.#isOutdated = true
-    this.#markOutdated()
+    this.#outdated.resolve()
     return false
   }
 

@@ -48,9 +48,9 @@ export const isJobProcess = (): boolean => thisJobProcess !== undefined
 
 export class JobProcess {
   readonly role: ProcessRole
-  #markDismissed = (): void => {}
+  readonly #dismissal = Promise.withResolvers<void>()
   /** Resolves when the worker has asked this process to exit. */
-  readonly dismissed = new Promise<void>((resolve) => (this.#markDismissed = resolve))
+  readonly dismissed: Promise<void> = this.#dismissal.promise
   readonly #attempts = new Map<string, WorkerAttempt>()
   readonly #stopping = new AbortController()
   #isServing = false
@@ -92,7 +92,7 @@ export class JobProcess {
       else {
         pipe.unref()
         setTimeout(() => process.exit(), cleanupMsMax).unref()
-        this.#markDismissed()
+        this.#dismissal.resolve()
       }
     }
     pipe.on('data', unpackMessages(receive)).on('error', killOwnGroup).on('end', killOwnGroup)

@@ -70,9 +70,9 @@ export interface ProcessOwner {
 export class ProcessHandle {
   /** Resolves with how the process has ended, in words that follow "the process". */
   readonly ended: Promise<string>
-  #markEnding = (): void => {}
+  readonly #ending = Promise.withResolvers<void>()
   /** Resolves once the process will run no further job. */
-  readonly ending = new Promise<void>((resolve) => (this.#markEnding = resolve))
+  readonly ending: Promise<void> = this.#ending.promise
   /** Whether the worker has asked the process to exit, or an attempt's error tells of its end. */
   isEndExplained = false
   wasReady = false
@@ -262,7 +262,7 @@ export class ProcessHandle {
     this.isEndExplained = true
     this.#send({ type: 'exit' })
     this.#killAt(monotonicMs() + exitMsMax)
-    this.#markEnding()
+    this.#ending.resolve()
   }
 
   #kill(reason: 'deadline' | 'shutdown'): void {
@@ -307,7 +307,7 @@ export class ProcessHandle {
     for (const running of this.#attempts.values())
       this.#settle(running, this.#buildFailure(running, how))
     this.#attempts.clear()
-    this.#markEnding()
+    this.#ending.resolve()
     return how
   }
 

@@ -83,9 +83,7 @@ export class WorkerSlots {
     if (holder.state.type === 'returning') return holder.state.isBack
     if (holder.state.type === 'lent' && this.freeCount > 0) this.#change(holder, { type: 'held' })
     if (holder.state.type !== 'lent') return true
-    // Node 20 has no Promise.withResolvers.
-    let resolve: (isBack: boolean) => void
-    const isBack = new Promise<boolean>((own) => (resolve = own))
+    const { promise: isBack, resolve } = Promise.withResolvers<boolean>()
     const timer = startTimer(waitMs, () => {
       this.#keepers.add(holder.handler)
       resolve(false)

@@ -126,12 +126,9 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private lastFailure: SchedulerError | undefined
   private timer: NodeJS.Timeout | undefined
   private stopping: Promise<void> | undefined
-  private starting: Promise<void> | undefined
-  /** Settles the promise that `start` returned. */
-  private started: { resolve: () => void; reject: (error: Error) => void } | undefined
+  private starting: PromiseWithResolvers<void> | undefined
   private onDrained: (() => void) | undefined
-  private markStopped = (): void => {}
-  private readonly stopped = new Promise<void>((resolve) => (this.markStopped = resolve))
+  private readonly stopped = Promise.withResolvers<void>()
 
   constructor(options: WorkerOptions<Payloads>)
   /** @internal An application passes the collaborators that its pools share. */
@@ -175,17 +172,14 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** Tries nodes in turn, and resolves when one accepts the worker. Rejects on invalid options. */
   start(): Promise<void> {
     if (this.starting === undefined) {
-      // Node 20 has no Promise.withResolvers.
-      this.starting = new Promise((resolve, reject) => {
-        this.started = { resolve, reject }
-      })
+      this.starting = Promise.withResolvers()
       // A caller that does not await the promise gets the error through `onError`.
-      this.starting.catch(() => {})
+      this.starting.promise.catch(() => {})
       this.state = 'running'
       surviveBrokenOutput()
       this.connect()
     }
-    return this.starting
+    return this.starting.promise
   }
 
   /** Shuts down gracefully: takes no new tasks, and waits for running ones until the deadline. */
@@ -196,7 +190,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** Resolves once the worker has stopped, whether through `stop()` or its `idleTimeoutMs`. */
   whenStopped(): Promise<void> {
-    return this.stopped
+    return this.stopped.promise
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -305,7 +299,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.wasWelcomed = true
     this.host.outage.end()
     this.host.idleWatch?.restart()
-    this.started?.resolve()
+    this.starting?.resolve()
     for (const { taskId, leaseToken } of lost) {
       const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
       // A finished attempt is still reported. Its lease may be gone only because its outcome was
@@ -497,12 +491,12 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   private finish(error = createStoppedError()): void {
     this.state = 'stopped'
-    this.started?.reject(error)
+    this.starting?.reject(error)
     clearTimeout(this.timer)
     this.leases.close()
     this.stream?.close()
     if (this.options.client === undefined) this.cluster.close()
-    this.markStopped()
+    this.stopped.resolve()
   }
 }
 

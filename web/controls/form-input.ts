@@ -57,7 +57,7 @@ export function parseNumberField(field: string, text = ''): number | undefined {
  * Decodes a payload to its exact text, without indenting JSON. Returns undefined for binary data.
  */
 export function payloadText(base64 = ''): string | undefined {
-  const raw = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
+  const raw = Uint8Array.fromBase64(base64)
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(raw)
   } catch {

@@ -74,7 +74,7 @@ export function formatEnum(value: string | undefined, prefix: string): string {
 /** Decodes base64: JSON is indented, other text is unchanged, and binary data shows its size. */
 export function payload(base64: string | undefined): string {
   if (base64 === undefined || base64 === '') return ''
-  const raw = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
+  const raw = Uint8Array.fromBase64(base64)
   let text: string
   try {
     text = new TextDecoder('utf-8', { fatal: true }).decode(raw)
@@ -92,9 +92,7 @@ export function payload(base64: string | undefined): string {
 }
 
 export function toBase64(text: string): string {
-  // Convert byte by byte, because a large payload has more bytes than a call can have arguments.
-  const bytes = new TextEncoder().encode(text)
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
+  return new TextEncoder().encode(text).toBase64()
 }
 
 const skipTexts: Readonly<Record<string, string>> = {
