@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { checkout } from '../programs/project.ts'
 import { lastRelease, unpackReleased } from '../released-program.ts'
-import { orSkip } from '../../rig/servers/missing-tool.ts'
+import { orSkip } from '#test-cluster/rig/servers/missing-tool'
 import { assertOnlyKnownBreaks } from './known-breaks.ts'
 import { type EntryFile, listTypeBreaks, loadTypes } from './typescript-api.ts'
 

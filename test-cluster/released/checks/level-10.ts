@@ -2,8 +2,8 @@
 // where they stopped.
 
 import assert from 'node:assert/strict'
-import type { ReceivedRequest } from '../../rig/receiver/receiver.ts'
-import { eventually } from '../../rig/cluster-fixture.ts'
+import type { ReceivedRequest } from '#test-cluster/rig/receiver/receiver'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { collectEvent, level10Home, makeChild } from '../fill/level-10.ts'
 import { webhook } from '../fill/step.ts'
 import { getList } from '../answers/questions.ts'

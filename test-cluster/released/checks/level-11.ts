@@ -2,8 +2,8 @@
 // where they stopped. Call the checks a day after the recording.
 
 import assert from 'node:assert/strict'
-import type { ReceivedRequest } from '../../rig/receiver/receiver.ts'
-import { eventually } from '../../rig/cluster-fixture.ts'
+import type { ReceivedRequest } from '#test-cluster/rig/receiver/receiver'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { announceWorker, enqueueOnce, level11Home, listWeekendRuns } from '../fill/level-11.ts'
 import { ask, asString, type JsonObject } from '../rest.ts'
 

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { eventually } from '../../rig/cluster-fixture.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import {
   level12Home,
   listLevel12Resources,

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { eventually } from '../../rig/cluster-fixture.ts'
-import type { ReceivedRequest } from '../../rig/receiver/receiver.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
+import type { ReceivedRequest } from '#test-cluster/rig/receiver/receiver'
 import { getList } from '../answers/questions.ts'
 import { startJob } from '../executors/step-worker.ts'
 import { level16Home, listYearlyRuns, makeLevel16Task } from '../fill/level-16.ts'

@@ -2,7 +2,7 @@
 // leaders run different versions.
 
 import assert from 'node:assert/strict'
-import { eventually } from '../../rig/cluster-fixture.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { receiverHost } from '../fill/step.ts'
 import { getList } from '../answers/questions.ts'
 import { ask, askAll, asString, describeIfTransient, type JsonObject } from '../rest.ts'

@@ -7,8 +7,8 @@ import {
   type ReceivedRequest,
   type Receiver,
   startReceiver,
-} from '../../rig/receiver/receiver.ts'
-import { eventually } from '../../rig/cluster-fixture.ts'
+} from '#test-cluster/rig/receiver/receiver'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { receiverHost } from '../fill/step.ts'
 
 const answers: Readonly<Record<string, (attempt: number) => Answer>> = {

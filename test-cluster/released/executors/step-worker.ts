@@ -1,7 +1,7 @@
 // A worker that stores steps over REST, for the jobs of fill/level-14.ts and level-15.ts.
 
 import { randomUUID } from 'node:crypto'
-import { eventually } from '../../rig/cluster-fixture.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { level14Home } from '../fill/level-14.ts'
 import { getList } from '../answers/questions.ts'
 import { asString, type JsonObject, write } from '../rest.ts'

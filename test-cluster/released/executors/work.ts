@@ -1,6 +1,6 @@
 // A polling worker for the compatibility test data (`workerTasks` in fill/tasks.ts).
 
-import { eventually } from '../../rig/cluster-fixture.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { workerTasks } from '../fill/tasks.ts'
 import { getList } from '../answers/questions.ts'
 import { ask, type JsonObject, asString } from '../rest.ts'

@@ -11,16 +11,16 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { freePorts } from '#engine/kernel/free-ports'
 import { lastRelease } from '../released-program.ts'
-import { eventually } from '../../rig/cluster-fixture.ts'
-import { shareCluster } from '../../rig/reused-cluster.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
+import { shareCluster } from '#test-cluster/rig/reused-cluster'
 import {
   findJava,
   findMaven,
   formatDependency,
   quickStartFlags,
-} from '../../rig/servers/maven-artifacts.ts'
-import { MissingTool, orSkip } from '../../rig/servers/missing-tool.ts'
-import { withColdCache } from '../../rig/servers/tool-cache.ts'
+} from '#test-cluster/rig/servers/maven-artifacts'
+import { MissingTool, orSkip } from '#test-cluster/rig/servers/missing-tool'
+import { withColdCache } from '#test-cluster/rig/servers/tool-cache'
 import { checkout, type Project, projectFor, run } from './project.ts'
 import { readReleasedDocument } from './released-document.ts'
 

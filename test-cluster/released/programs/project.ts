@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { compileCache } from '../../../cli/testing/compile-cache.ts'
 import { lastRelease, unpackReleased } from '../released-program.ts'
-import { orSkip } from '../../rig/servers/missing-tool.ts'
+import { orSkip } from '#test-cluster/rig/servers/missing-tool'
 
 export const checkout: string = join(import.meta.dirname, '../../..')
 

@@ -7,7 +7,7 @@ import { join, relative } from 'node:path'
 import { test } from 'node:test'
 import { thriftyFlags } from '../../../scripts/test-runner/test-process.ts'
 import { lastRelease } from '../released-program.ts'
-import { clusterFor } from '../../rig/cluster-fixture.ts'
+import { clusterFor } from '#test-cluster/rig/cluster-fixture'
 import { assertGreets, checkout, run, type Project, projectFor, withEnv } from './project.ts'
 import { checkSuite, type Suite } from './suite.ts'
 

@@ -1,6 +1,6 @@
 // Reruns and edits the tasks of fill/level-13.ts, once they have had their first attempts.
 
-import { eventually } from '../../rig/cluster-fixture.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { level13Home } from '../fill/level-13.ts'
 import { webhook } from '../fill/step.ts'
 import { awaitState, runOperation } from '../checks/level-12.ts'

@@ -1,6 +1,6 @@
 // Takes the steps of the jobs in fill/level-16.ts, and lets one of them outlast its timeout.
 
-import { eventually } from '../../rig/cluster-fixture.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { beginWait, failAfterTimeout, leaseOverrunner, sendSignal } from '../checks/level-16.ts'
 import { startJob } from '../executors/step-worker.ts'
 import { level16Home } from '../fill/level-16.ts'

@@ -4,8 +4,8 @@
 
 import { copyFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually } from '../../rig/cluster-fixture.ts'
-import { machineFor } from '../../rig/machine.ts'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
+import { machineFor } from '#test-cluster/rig/machine'
 import { recoveryFolder } from '../fixtures/stored.ts'
 
 export async function recordRecovery(directory: string, program: string): Promise<void> {
