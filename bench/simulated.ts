@@ -10,7 +10,7 @@ import { describeCommit } from './commit.ts'
 import type { Figure } from './distribution.ts'
 import { machineFacts } from './machine-load.ts'
 
-const usage = `npm run bench:simulated -- [burst] [recovery] [steady] [spread] [overload] [options]
+const usage = `npm run bench -- simulated [burst] [recovery] [steady] [spread] [overload] [options]
 
 "recovery" measures the time after a burst, until the nodes have done what they postponed.
 "spread" is a steady load in which each task has its own due time.

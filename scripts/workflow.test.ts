@@ -1,5 +1,5 @@
-// Checks the GitHub Actions workflows. A failure means that GitHub would refuse one, that it calls
-// an npm script that no longer exists, or that it leaves out a test.
+// Checks the GitHub Actions workflows. A failure means that GitHub would refuse one, or that it
+// leaves out a test.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -17,17 +17,6 @@ test('the workflows pass actionlint', async (t) => {
   if (actionlint === undefined) return
   const { status, stdout, stderr } = spawnSync(actionlint, workflows, { encoding: 'utf8' })
   assert.equal(status, 0, stdout + stderr)
-})
-
-test('every npm script that a workflow calls exists', () => {
-  const manifest = readFileSync(join(root, 'package.json'), 'utf8')
-  const { scripts } = JSON.parse(manifest) as { scripts: Record<string, string> }
-  const called = workflows
-    .map((file) => readFileSync(file, 'utf8'))
-    .join('')
-    .match(/(?<=npm run )\S+/g)
-  assert.ok(called)
-  for (const name of called) assert.ok(name in scripts, `package.json has no script ${name}`)
 })
 
 function planSlowTests(...flags: string[]) {

@@ -63,11 +63,11 @@ jobs:
       - if: contains(matrix.suite, '/')
         run: npm run test:slow -- --slice ${{ matrix.suite }}
       - if: matrix.suite == 'seeds'
-        run: npm run test:seeds -- --minutes "$MINUTES"
+        run: npm run find-bugs -- new-seeds --minutes "$MINUTES"
         env:
           MINUTES: ${{ inputs.minutes || 60 }}
       - if: matrix.suite == 'mutants'
-        run: npm run mutants
+        run: npm run find-bugs -- mutants
       - name: Keep the logs of the failed tests' nodes
         if: failure() || cancelled()
         uses: actions/upload-artifact@v4

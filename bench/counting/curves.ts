@@ -1,6 +1,6 @@
-// `npm run bench:scale` shows how the cost of a task changes with the number of nodes, shards,
-// tenants and pending tasks. It counts operations in a simulated cluster instead of timing them, so
-// the results are the same on every machine.
+// `npm run bench -- cost-curves` shows how the cost of a task changes with the number of nodes,
+// shards, tenants and pending tasks. It counts operations in a simulated cluster instead of timing
+// them, so the results are the same on every machine.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

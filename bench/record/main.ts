@@ -1,4 +1,4 @@
-// The entry point of `npm run bench:record`. It runs the passes of the plan that recording.json
+// The entry point of `npm run bench -- record`. It runs the passes of the plan that recording.json
 // lacks, so an interrupted run continues. Delete that file for other code or another machine.
 
 import { spawnSync } from 'node:child_process'

@@ -1,5 +1,6 @@
-// The entry point of `npm run bench:tables`. In the pages below, a comment `<!-- figures: NAME -->`
-// precedes each table that comes from the recording. This replaces those tables.
+// The entry point of `npm run bench -- write-tables`. In the pages below, a comment
+// `<!-- figures: NAME -->` precedes each table that comes from the recording. This replaces those
+// tables.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +17,8 @@ export const pagePaths: readonly string[] = [
 
 export function fillTables(page: string): string {
   const recording = readRecording()
-  if (recording === undefined) throw new Error('There is no recording. Run npm run bench:record.')
+  if (recording === undefined)
+    throw new Error('There is no recording. Run npm run bench -- record.')
   return page.replaceAll(/^<!-- figures: (.+) -->\n(?:\n(?:\|.*\n)+)?/gm, (_, name: string) => {
     const [header, ...rows] = tables[name]?.(createReader(recording), recording) ?? []
     if (header === undefined) throw new Error(`bench/record/tables.ts has no table "${name}".`)

@@ -1,7 +1,7 @@
 // Lists the benchmarks of the recorded run, which measures a version before its release.
 
 export interface Step {
-  /** The arguments of `npm run bench`, or of `npm run bench:simulated`. */
+  /** The arguments of `npm run bench`, or of `npm run bench -- simulated`. */
   readonly command: string
   readonly passes: number
   readonly isSimulated?: boolean

@@ -52,6 +52,6 @@ test('the benchmarks accept every pass of the plan', () => {
 
 test('the pages show every table, as it was recorded', () => {
   const text = pagePaths.map((path) => readFileSync(path, 'utf8')).join('')
-  assert.equal(text, fillTables(text), 'run: npm run bench:tables')
+  assert.equal(text, fillTables(text), 'run: npm run bench -- write-tables')
   for (const name of Object.keys(tables)) assert.ok(text.includes(`figures: ${name} -->\n`), name)
 })

@@ -1,5 +1,5 @@
 // Compares the evaluator of schedule times with a naive model, for random schedules in all zones
-// with clock changes. This is a small part of `npm run fuzz:times`.
+// with clock changes. This is a small part of `npm run find-bugs -- schedule-times`.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -112,7 +112,8 @@ test('walking for two years passes every change of every strange zone, always fo
 })
 
 test('the places are every clock change of every zone, and each zone that has none', () => {
-  // If this breaks, `npm run fuzz:times` covers fewer zones and clock changes than it reports.
+  // If this breaks, `npm run find-bugs -- schedule-times` covers fewer zones and clock changes than
+  // it reports.
   const places = listTestPoints()
   const zones = new Set(places.map(({ zone }) => zone))
   assert.deepEqual([...zones], Intl.supportedValuesOf('timeZone'))

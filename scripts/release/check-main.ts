@@ -1,6 +1,7 @@
-// `npm run release:check` runs everything that a release must pass, and prints what has passed on
-// which commit. It leaves out what has passed already, so it continues after an interruption. The
-// exit code is 0 once all parts have passed, 1 until then, and 2 for a refusal or an interruption.
+// `npm run release -- check` runs everything that a release must pass, and prints what has passed
+// on which commit. It leaves out what has passed already, so it continues after an interruption.
+// The exit code is 0 once all parts have passed, 1 until then, and 2 for a refusal or an
+// interruption.
 
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -8,7 +9,7 @@ import { root } from '../steps.ts'
 import { formatCommand, isNamedBy, listParts } from './check-parts.ts'
 import { CheckRefusal, ReleaseCheck } from './release-check.ts'
 
-const usage = `usage: npm run release:check -- [OPTION...] [PART...]
+const usage = `usage: npm run release -- check [OPTION...] [PART...]
   PART            run only these parts, even if they have passed, such as "ci" or "mutants"
   --since COMMIT  also accept passes on this earlier commit, and on those after it
   --status        only print the results

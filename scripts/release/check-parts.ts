@@ -2,7 +2,7 @@
 // fix, so the long commands are divided.
 
 export interface Part {
-  /** The parts of one command share their first word, such as `zones` in `zones-3`. */
+  /** The parts of one command differ only in a suffix, as `mutants-1` and `mutants-2` do. */
   readonly name: string
   readonly command: readonly [program: string, ...words: string[]]
   readonly env?: Readonly<Record<string, string>>
@@ -12,6 +12,8 @@ const mutantSliceCount = 3
 
 const npmRun = (script: string, ...words: string[]): Part['command'] =>
   words.length === 0 ? ['npm', 'run', script] : ['npm', 'run', script, '--', ...words]
+
+const findBugs = (...words: string[]): Part['command'] => npmRun('find-bugs', ...words)
 
 export function listParts(options: {
   /** How many mutants are tried at once. */
@@ -25,7 +27,7 @@ export function listParts(options: {
     return {
       name: `mutants-${at + 1}`,
       // A wider search for a surviving mutant takes hours, and would hold up the other parts.
-      command: npmRun('mutants', '--reach', 'record', '--slice', slice, '--jobs', String(jobs)),
+      command: findBugs('mutants', '--reach', 'record', '--slice', slice, '--jobs', String(jobs)),
     }
   })
   return [
@@ -40,9 +42,9 @@ export function listParts(options: {
       env: { RELEASED_ALL: '1', GIT_INSTALL: '1', JAVA_ALL: '1' },
     },
     ...mutants,
-    { name: 'zones-3', command: npmRun('zones', '--nodes', '3') },
-    { name: 'zones-5', command: npmRun('zones', '--nodes', '5') },
-    { name: 'machine', command: npmRun('machine') },
+    { name: 'sick-machine-3', command: findBugs('sick-machine', '--nodes', '3') },
+    { name: 'sick-machine-5', command: findBugs('sick-machine', '--nodes', '5') },
+    { name: 'emulated-servers', command: findBugs('emulated-servers') },
     { name: 'small-server', command: npmRun('small-server') },
   ]
 }

@@ -99,7 +99,7 @@ export class ReleaseCheck {
   /** Returns one line that says how the part last ended, and on which commit. */
   describe(part: Part): string {
     const result = this.#readResults()[part.name]
-    const name = part.name.padEnd(14)
+    const name = part.name.padEnd(18)
     if (result === undefined) return `${name}not run`
     const { commit, minutes, command } = result
     const verdict = this.hasPassed(part) ? 'passed' : result.hasPassed ? 'outdated' : 'FAILED'

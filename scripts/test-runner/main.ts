@@ -1,4 +1,4 @@
-// `npm test`, `npm run test:slow` and `npm run test:all`: chooses checks and tests, and runs them
+// `npm test` and `npm run test:slow`: chooses checks and tests, and runs them
 // on all cores. docs/internals/testing.md explains the tiers and the options.
 
 import { availableParallelism, totalmem } from 'node:os'

@@ -1,5 +1,6 @@
-// Repeats randomized tests with the seeds that once made them fail. `npm run test:seeds` prints the
-// entry for each failure. Add it here together with the fix, and say what the seed found.
+// Repeats randomized tests with the seeds that once made them fail.
+// `npm run find-bugs -- new-seeds` prints the entry for each failure. Add it here together with the
+// fix, and say what the seed found.
 // Run: slow
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,6 @@
-// `npm run test:seeds -- --minutes N [pattern...]` runs the randomized test files again and again,
-// each time with a new seed. It starts no file after N minutes, and exits with 1 if a test failed.
+// `npm run find-bugs -- new-seeds --minutes N [pattern...]` runs the randomized test files again
+// and again, each time with a new seed. It starts no file after N minutes, and exits with 1 if a
+// test failed.
 
 import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// `npm run print:task -- DATA_DIRECTORY NAMESPACE/ID`: prints a task's record as a stopped node has
-// it on disk. Changes that are only in the log are not in it.
+// `node test-cluster/rig/print-task.ts DATA_DIRECTORY NAMESPACE/ID`: prints a task's record as a
+// stopped node has it on disk. Changes that are only in the log are not in it.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { keys, openStateStore, StateLockedError } from '#storage'
 
 async function print(directory: string | undefined, key: string | undefined): Promise<string> {
   if (directory === undefined || key === undefined) {
-    return 'usage: npm run print:task -- DATA_DIRECTORY NAMESPACE/ID'
+    return 'usage: node test-cluster/rig/print-task.ts DATA_DIRECTORY NAMESPACE/ID'
   }
   const state = join(directory, 'state')
   if (!existsSync(join(state, 'CURRENT'))) return `${directory} is not a node's data directory`

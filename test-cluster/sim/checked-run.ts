@@ -13,7 +13,7 @@ export async function runChecked(
 ): Promise<RunResult> {
   const result = await runSeed(seed, { plan, tailLines: 30 })
   const { violations, tail } = result
-  const replay = `npm run sim -- ${seed} --plan '${JSON.stringify(plan)}'`
+  const replay = `npm run find-bugs -- simulation ${seed} --plan '${JSON.stringify(plan)}'`
   assert.equal(violations.length, 0, [...violations, replay, ...tail].join('\n'))
   return result
 }

@@ -1,5 +1,5 @@
-// `npm run sim -- SEED...` simulates each seed and prints what happened. At the first violation it
-// exits with 1.
+// `npm run find-bugs -- simulation SEED...` simulates each seed and prints what happened. At the
+// first violation it exits with 1.
 //   --plan <json>  Replaces parts of the seed's plan (plan.ts), as in '{"shards":16}'.
 //   --verbose      Prints every event.
 

@@ -1,5 +1,6 @@
-// `npm run machine` is run by hand, and takes long. These tests notice without a guest if a page
-// has lost a command that its scenes need, or if a scene would start without its snapshots.
+// `npm run find-bugs -- emulated-servers` is run by hand, and takes long. These tests notice
+// without a guest if a page has lost a command that its scenes need, or if a scene would start
+// without its snapshots.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
-// `npm run machine` plays the operator's pages of the manual in emulated Debian guests, with a live
-// systemd and Docker. The exit code is 0 for a pass, 1 for a failure, 2 for wrong arguments and 4
-// for a missing tool.
+// `npm run find-bugs -- emulated-servers` plays the operator's pages of the manual in emulated
+// Debian guests, with a live systemd and Docker. The exit code is 0 for a pass, 1 for a failure, 2
+// for wrong arguments and 4 for a missing tool.
 
 import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
@@ -15,7 +15,7 @@ import { scenes } from './scenes/index.ts'
 import { type Scene, Stage, type Workplace } from './stage.ts'
 import { buildSupplies } from './supplies.ts'
 
-const usage = `npm run machine -- [--scenes NAME,…] [--jobs N] [--out FOLDER]
+const usage = `npm run find-bugs -- emulated-servers [--scenes NAME,…] [--jobs N] [--out FOLDER]
   --scenes  play only these, starting from the snapshots of an earlier run where possible
   --jobs    how many scenes play at once (2)
   --out     the folder for transcripts, logs and snapshots

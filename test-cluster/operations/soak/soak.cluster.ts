@@ -1,8 +1,8 @@
 // Plays an ordinary day on three nodes and sixteen shards: workers in three languages, slow
 // webhooks and large payloads, with cancels, deletes, leader transfers and graceful restarts. None
 // of that is a failure, so nothing may be lost or repeated, and no node may hang or exit.
-// As a test it runs only until each of these has happened. `npm run soak` runs it for long enough
-// to judge the memory too.
+// As a test it runs only until each of these has happened. `npm run find-bugs -- soak` runs it for
+// long enough to judge the memory too.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

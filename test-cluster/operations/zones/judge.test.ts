@@ -1,4 +1,5 @@
-// Checks that the judge of `npm run zones` notices each way of breaking the promise.
+// Checks that the judge of `npm run find-bugs -- sick-machine` notices each way of breaking the
+// promise.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,7 +1,7 @@
-// `npm run zones` makes one machine of a real cluster sick in each way that rows.ts lists, and
-// writes a table of what an application notices. Each row gets a new cluster, because nodes and
-// clients remember earlier failures. The exit code is 0 for a pass, 1 for a failure, 2 for wrong
-// arguments and 4 for a missing tool.
+// `npm run find-bugs -- sick-machine` makes one machine of a real cluster sick in each way that
+// rows.ts lists, and writes a table of what an application notices. Each row gets a new cluster,
+// because nodes and clients remember earlier failures. The exit code is 0 for a pass, 1 for a
+// failure, 2 for wrong arguments and 4 for a missing tool.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,7 +20,7 @@ import { formatRow, type RowResult, tableHead } from './table.ts'
 
 const rowMsMax = 300_000
 const allNames = rows.map(({ name }) => name)
-const usage = `npm run zones -- [--rows NAME,…] [--nodes 3,5] [--jobs N] [--released] [--out FOLDER]
+const usage = `npm run find-bugs -- sick-machine [--rows NAME,…] [--nodes 3,5] [--jobs N] [--released] [--out FOLDER]
   --rows      any of ${allNames.join(', ')}
   --jobs      how many clusters run at once
   --released  the nodes run version ${lastRelease.version}`

@@ -1,5 +1,5 @@
-// The failures of one machine that `npm run zones` tries. Each is a row of its table, and none is
-// ever repaired.
+// The failures of one machine that `npm run find-bugs -- sick-machine` tries. Each is a row of its
+// table, and none is ever repaired.
 
 import { execFile, execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'

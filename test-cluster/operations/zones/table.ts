@@ -1,4 +1,4 @@
-// Formats the results of `npm run zones` as a Markdown table.
+// Formats the results of `npm run find-bugs -- sick-machine` as a Markdown table.
 
 import { decideOutcome, type Verdict } from './judge.ts'
 import type { Row } from './rows.ts'

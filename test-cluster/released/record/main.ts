@@ -1,6 +1,6 @@
-// `npm run released:record` creates the compatibility fixture for the last release. It fills a node
-// of that release with every kind of data (see fill/), records its API responses, kills it with
-// SIGKILL, and archives its data directory.
+// `npm run release -- record` creates the compatibility fixture for the last release. It fills a
+// node of that release with every kind of data (see fill/), records its API responses, kills it
+// with SIGKILL, and archives its data directory.
 
 import assert from 'node:assert/strict'
 import { globSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'

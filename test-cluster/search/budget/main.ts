@@ -1,6 +1,6 @@
 // Runs the budget check for the given seeds and named scenes, or else for all scenes, and prints
 // each verdict. With --control, both runs have unlimited memory.
-//   npm run budget -- group-overflow 7 8
+//   npm run find-bugs -- cache-budget group-overflow 7 8
 
 import { scenes } from './scenes.ts'
 import { checkBudget } from './verdict.ts'

@@ -1,5 +1,6 @@
-// Runs `npm run chaos` for each chain of faults. If one fails, its output says what was violated,
-// or why the run proved nothing. SCHEDD_TEST_KEEP=1 keeps its files even after a pass.
+// Runs `npm run find-bugs -- chaos` for each chain of faults. If one fails, its output says what
+// was violated, or why the run proved nothing. SCHEDD_TEST_KEEP=1 keeps its files even after a
+// pass.
 // Run: 6 parts
 
 import assert from 'node:assert/strict'

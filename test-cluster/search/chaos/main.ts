@@ -1,6 +1,6 @@
-// `npm run chaos -- --scenario NAME`, or `--random SEED --minutes N`, runs real node processes
-// under faults and checks the result. The exit code is 0 for a pass, 1 for a failure, 2 for wrong
-// arguments, 3 for an inconclusive run and 4 for a missing tool.
+// `npm run find-bugs -- chaos --scenario NAME`, or `--random SEED --minutes N`, runs real node
+// processes under faults and checks the result. The exit code is 0 for a pass, 1 for a failure, 2
+// for wrong arguments, 3 for an inconclusive run and 4 for a missing tool.
 
 import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'

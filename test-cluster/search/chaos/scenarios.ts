@@ -1,4 +1,4 @@
-// The named scenarios of the chaos tests, for `npm run chaos -- --scenario NAME`.
+// The named scenarios of the chaos tests, for `npm run find-bugs -- chaos --scenario NAME`.
 // docs/internals/testing.md describes the method.
 
 import type { Direction } from './network.ts'

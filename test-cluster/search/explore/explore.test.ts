@@ -13,7 +13,8 @@ import type { Scope } from './scope.ts'
 import { findScope, quickScopes, scopeWith } from './scopes.ts'
 
 // A failure means that message loss, duplication, reordering, timeouts and a crash can make three
-// replicas diverge or lose a committed entry. `npm run explore` prints the sequence.
+// replicas diverge or lose a committed entry. `npm run find-bugs -- raft-states` prints the
+// sequence.
 // Run: slow
 
 const core = await openCore()

@@ -1,5 +1,5 @@
-// `npm run explore [-- <scope> ...]` model-checks the Raft core within each scope (a named set of
-// bounds) and prints statistics.
+// `npm run find-bugs -- raft-states [<scope> ...]` model-checks the Raft core within each scope (a
+// named set of bounds) and prints statistics.
 //   --share              Explores only the quick scopes that every test run covers.
 //   --scope <json>       Explores the base scope with overrides, such as '{"termMax":2}'.
 //   --states, --minutes  Set the limits at which the search gives up.

@@ -1,5 +1,6 @@
 // Lists the scopes (sets of bounds) within which the Raft core is model-checked. Tests run the
-// quick scopes, and `npm run explore` runs all of them and reports which it could finish.
+// quick scopes, and `npm run find-bugs -- raft-states` runs all of them and reports which it could
+// finish.
 
 import type { Scope } from './scope.ts'
 

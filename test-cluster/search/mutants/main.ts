@@ -1,6 +1,6 @@
-// `npm run mutants [-- <id, rule or part of a path> ...]` injects one deliberate bug at a time and
-// prints which detector (a test or a simulation seed) noticed it. It tries the recorded detector
-// first, and then the others, cheapest first.
+// `npm run find-bugs -- mutants [<id, rule or part of a path> ...]` injects one deliberate bug at a
+// time and prints which detector (a test or a simulation seed) noticed it. It tries the recorded
+// detector first, and then the others, cheapest first.
 //   --reach <word>   How widely to search: record, folder, quick (no real processes) or far.
 //   --by <detector>  A test file, or `simulation`, to try instead of the recorded detector.
 //   --seconds <n>    The time limit for one detector. A cluster test gets three times as long.

@@ -1,7 +1,8 @@
 // Lists the fields and enum values of tasks, schedules and queues that the pairwise tests do not
 // cover, each with the reason. Listing a field includes its nested fields.
 
-const inDays = 'It acts in days, and only on which times there are: `npm run fuzz:times` has it.'
+const inDays =
+  'It acts in days, and only on which times there are: `npm run find-bugs -- schedule-times` has it.'
 
 export const excuses: readonly (readonly [reason: string, names: readonly string[]])[] = [
   [

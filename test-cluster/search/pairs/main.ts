@@ -1,6 +1,6 @@
 // Runs one pairwise test case, and prints its timeline and the promises of the manual that it
 // breaks. A second argument sets the number of shards.
-//   npm run pairs -- '{"subject":"schedule","event":"outage","catchup":"ALL"}'
+//   npm run find-bugs -- option-pairs '{"subject":"schedule","event":"outage","catchup":"ALL"}'
 
 import type { Case } from './options.ts'
 import { play } from './story.ts'

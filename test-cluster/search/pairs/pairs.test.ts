@@ -11,7 +11,7 @@ import { findBrokenPromises, formatTimeline, formatCase } from './verdicts.ts'
 
 for (const [at, c] of generateCases(firstSeed).entries()) {
   test(`case ${at} of seed ${firstSeed} breaks no promise of the manual`, async () => {
-    const replay = `npm run pairs -- '${formatCase(c)}'`
+    const replay = `npm run find-bugs -- option-pairs '${formatCase(c)}'`
     const history = await play(c).catch((cause: unknown) =>
       assert.fail(`${replay}\n${String(cause)}`),
     )

@@ -31,7 +31,7 @@ function defaultsOf(subject: unknown): Record<string, unknown> {
   return Object.fromEntries(options.map(([name, [first]]) => [name, first]))
 }
 
-/** Formats a case as JSON for `npm run pairs`, omitting the options that have their default. */
+/** Formats a case as the argument of `option-pairs`, without the options that have their default. */
 export function formatCase(c: Case): string {
   const defaults = { ...defaultsOf(c.subject), subject: '' }
   const isChosen = ([name, value]: [string, unknown]): boolean =>

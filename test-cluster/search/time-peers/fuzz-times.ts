@@ -1,6 +1,6 @@
-// `npm run fuzz:times` compares random schedules with a naive model, around every clock change of
-// every time zone from 2026 to 2030. A zone and such a moment are called a place. It then compares
-// cron expressions and recurrence rules with croner, python-dateutil and libical.
+// `npm run find-bugs -- schedule-times` compares random schedules with a naive model, around every
+// clock change of every time zone from 2026 to 2030. A zone and such a moment are called a place.
+// It then compares cron expressions and recurrence rules with croner, python-dateutil and libical.
 //   --cases n    Schedules in total (default 31,120). Each compares about 300 times.
 //   --peers n    Expressions, and also rules, to compare with the libraries (default 3,000).
 //   --seed n     The random seed (default 1).

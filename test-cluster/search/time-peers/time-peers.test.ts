@@ -1,6 +1,6 @@
 // Compares schedule times with independent libraries. A failure means that a schedule that was
-// migrated from another program runs at different times. This is a small part of `npm run
-// fuzz:times`.
+// migrated from another program runs at different times. This is a small part of
+// `npm run find-bugs -- schedule-times`.
 // Run: slow
 
 import assert from 'node:assert/strict'
