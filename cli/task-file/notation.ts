@@ -52,7 +52,7 @@ export class Notation {
     if (point === undefined || comma === undefined || point === comma) return point ?? comma
     const wrong = `${column}: ${quoteInput(text)} may be ${point} or ${comma}`
     const remedy = 'say which it is with --decimal point or --decimal comma'
-    // Programs write 1.250 for a fraction, and released versions have read it that way.
+    // Programs write 1.250 for a fraction, so that is how it is read.
     if (text.includes(',')) throw new UsageError(wrong, '', remedy)
     this.warnOnce(`mark ${column}`, `${wrong}, and is read as ${point}; ${remedy}`)
     return point

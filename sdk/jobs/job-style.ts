@@ -1,7 +1,7 @@
 // Lets the nested options of jobs and applications be written like the others: `window: '1h'` for
 // `windowMs: 3_600_000`, and `'dead-letter'` for `'DEAD_LETTER'`. The conversion follows the
 // generated checks of the plain client, so a new field needs no code here. The plain spellings are
-// accepted too, because released programs use them.
+// accepted too.
 
 import { invalidArgument } from '../base/errors.ts'
 import type { Check } from '../base/shape.ts'
