@@ -10,6 +10,11 @@
 
 /** This build's level. The first new command, field or rule after a release raises it. */
 export const latestLevel = 16
+/**
+ * The lowest level at which this build does any work. Older data is first raised to it
+ * (engine/cluster/metadata/migration.ts), so only replicas and the state machine meet lower levels.
+ */
+export const minimumLevel = 16
 /** The level of 0.1.0, which every node has. */
 export const oldestLevel = 6
 
@@ -210,8 +215,6 @@ export const shardsSince = {
   stagedChunks: 13,
   /** The parts of a backup are compressed. */
   compressedBackups: 13,
-  /** The record of a backup or a move has its bytes and the time left. */
-  transferProgress: 13,
   /** Overrides and a bulk operation change the timeout and the retry policy of tasks. */
   policyChanges: 13,
   /** A coordinator stores the buckets of slow rates in its shard (LIMIT-22). */
@@ -272,7 +275,6 @@ export const metadataSince = {
   rule: 7,
   ruleState: 7,
   FORECAST_LATE: 8,
-  auditedFields: 9,
   acknowledgement: 10,
   missed_runs: 10,
   ics_only: 10,

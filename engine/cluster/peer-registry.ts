@@ -5,6 +5,7 @@ import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { RecentEvents } from '#engine/kernel/recent-events'
 import { RecentMedian } from '#engine/kernel/recent-median'
+import { version as ownVersion } from '#engine/kernel/version'
 import type { PeerFailure } from './transport/peer-network.ts'
 import type { WireLink, WirePong, WireVitals } from './transport/wire.ts'
 
@@ -147,6 +148,13 @@ export class PeerRegistry {
     if (node === this.self) return true
     const peer = this.states.get(node)
     return peer !== undefined && this.clock.monotonicMs() - peer.lastSeenMs < peerAliveMs
+  }
+
+  /** Returns the version of a node that answers, even if it is refused for that version. */
+  versionOf(node: NodeId): string | undefined {
+    if (node === this.self) return ownVersion
+    const refused = this.failures.get(node)?.version
+    return refused ?? (this.isAlive(node) ? this.states.get(node)?.version : undefined)
   }
 
   /** Unlike `isAlive`, this needs a failed ping, which a node that has just started lacks. */

@@ -223,6 +223,10 @@ export async function answerLocally<N extends ShardCallName>(
   { name, request }: ShardRequest<N>,
   timeoutMs: number,
 ): Promise<AnswerOf<N>> {
+  // A leader below this level is about to raise it (MIGRATION-4), and a follower may only be behind.
+  if (shard.isBelowMinimumLevel) {
+    throw notLeaderError(shard.group, shard.handle.isLeader ? 0 : nodeOf(shard.handle.leader))
+  }
   // The shard and its queries together implement every call, which the annotation checks.
   const owner: ShardHandlers = (name in shard ? shard : shard.queries) as LocalShard & ShardQueries
   try {

@@ -23,6 +23,8 @@ export interface LeaderSchedulerOptions extends DispatchOptions, AuditOptions {
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   /** Returns the cluster's feature level. */
   readonly clusterLevel: () => number
+  /** The leader starts no work until its shard has this feature level (MIGRATION-4). */
+  readonly minimumLevel: number
   /**
    * A longer gap between two scheduler passes is treated as a stall of the leader, which does not
    * count against sessions (LEADER-11).

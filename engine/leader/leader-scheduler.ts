@@ -148,6 +148,7 @@ export class LeaderScheduler {
   /** Plans and proposes the next entry. It is cheap when there is nothing to do. */
   runPass(): void {
     if (!this.active || this.inFlight !== undefined) return
+    if (this.options.replica.machine.level < this.options.minimumLevel) return this.migrate()
     // Clients can go on creating tasks as long as no entry of ours waits ahead of theirs.
     if (this.options.replica.isSearchingTimers) return
     this.grants.begin(this.term)
@@ -183,6 +184,19 @@ export class LeaderScheduler {
       // An applied entry triggers the next pass by itself. After an error, wait briefly, because an
       // immediate retry would be refused again.
       if (error !== undefined) this.options.wakeAt(this.options.clock.wallMs() + afterRefusalMs)
+    })
+  }
+
+  /** Proposes the only entry that a shard below `minimumLevel` may get (MIGRATION-4). */
+  private migrate(): void {
+    const { replica, clusterLevel, proposer, clock, wakeAt } = this.options
+    this.inFlight = planLevel(replica.machine, clusterLevel)
+    if (this.inFlight === undefined) return
+    const deadlineMs = clock.monotonicMs() + entryTimeoutMs
+    const options = { bytes: entryBytes, deadlineMs, isLeaderCommand: true }
+    proposer.propose(this.inFlight.commands, options, (error) => {
+      this.inFlight = undefined
+      if (error !== undefined) wakeAt(clock.wallMs() + afterRefusalMs)
     })
   }
 

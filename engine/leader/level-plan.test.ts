@@ -12,9 +12,10 @@ const raiseTo = (level: number): unknown => createPlan([{ type: 'RaiseLevel', le
 test('APPLY-2: a shard is raised to the level in force, and no further', () => {
   const plan = (level: number, inForce: number): unknown =>
     planLevel({ level } as Machine, () => inForce)?.commands
-  assert.equal(plan(0, 9), undefined)
-  assert.deepEqual(plan(0, 10), raiseTo(10))
-  assert.equal(plan(10, 10), undefined)
-  assert.deepEqual(plan(10, 11), raiseTo(11))
+  assert.equal(plan(0, 15), undefined)
+  assert.equal(plan(10, 15), undefined)
+  assert.deepEqual(plan(0, 16), raiseTo(16))
+  assert.deepEqual(plan(15, 16), raiseTo(16))
+  assert.equal(plan(16, 16), undefined)
   assert.deepEqual(plan(0, latestLevel + 1), raiseTo(latestLevel))
 })

@@ -59,6 +59,8 @@ const noReasons: WaitSources = {
 
 interface LocalShardOptions extends ShardQueriesOptions {
   readonly proposer: Proposer
+  /** The shard answers no call below this feature level (MIGRATION-4). */
+  readonly minimumLevel?: number
   readonly limiter?: ShardLimits
   readonly waiting?: WaitingTasks
   readonly overflow?: Overflow
@@ -92,6 +94,10 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     this.gate = new ReadGate(handle, clock)
     this.queries = new ShardQueries(options, this.gate, this.reasons)
     replica.listen({ touched: (touched) => this.waits.touched(touched) })
+  }
+
+  get isBelowMinimumLevel(): boolean {
+    return this.replica.machine.level < (this.options.minimumLevel ?? 0)
   }
 
   get overflow(): Overflow | undefined {

@@ -293,7 +293,7 @@ export class SchedNode implements NodeParts {
         this.isAlive(peer) &&
         !this.isDrained(peer) &&
         this.peers.get(peer)?.vitals?.aside === false,
-      isDrained: () => this.isDrained() || this.finishing !== undefined,
+      isDrained: () => this.isDrained() || this.finishing !== undefined || this.isMigrating,
       load: this.background.load,
     })
   }
@@ -306,6 +306,10 @@ export class SchedNode implements NodeParts {
     return this.allows('packedState') ? 2 : 1
   }
   readonly propose: Propose = (command, timeoutMs) => this.resources.propose(command, timeoutMs)
+
+  get isMigrating(): boolean {
+    return this.startedMetadata?.migration.isPending === true
+  }
 
   isDrained(node = this.self): boolean {
     return (
@@ -456,7 +460,7 @@ export class SchedNode implements NodeParts {
 
   /** A node becomes ready once, when each of its shards has first answered a call. */
   async announceIfReady(): Promise<void> {
-    if (this.ready || !this.shards.areLed(this.topology)) return
+    if (this.ready || this.isMigrating || !this.shards.areLed(this.topology)) return
     if (!(await areShardsAnswering(this)) || this.failed || this.isShuttingDown) return
     this.ready = true
     this.emit({ type: 'ready' })

@@ -11,7 +11,6 @@ import { HealthImplementation } from 'grpc-health-check'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
-import { isKnown } from '#engine/cluster/metadata/feature-levels'
 import { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import {
   clientCertificateName,
@@ -66,6 +65,7 @@ import { withFieldLevels } from '#engine/api/request/field-levels'
 import { withKnownNamespaces } from '#engine/api/request/known-namespace'
 import { hasLongDeadline, LongPolls, reportRefusal } from '#engine/api/request/long-polls'
 import { type Handler, type Handlers, serve } from '#engine/api/request/methods'
+import { withMigrationGate, withMigrationGateOnStreams } from '#engine/api/request/migration-gate'
 import {
   createCallContext,
   deadlineMaxMs,
@@ -221,7 +221,7 @@ export function buildApiHandlers(node: ApiNode): Api {
   const write = (record: AuditRecord): void => node.metadata.journal.audit(record)
   const table = () => store.table
   const backlog = (): Promise<void> | undefined => node.metadata.journal.backlog()
-  const keepsFields = (): boolean => isKnown(node.metadata.levels, 'auditedFields')
+  const keepsFields = (): boolean => !node.metadata.migration.isPending
   const leveled = withFieldLevels(withCallerTrace(methods, tracer), {
     isUpgraded: () => router.allows('allFields'),
     levels: () => node.metadata.levels,
@@ -230,7 +230,9 @@ export function buildApiHandlers(node: ApiNode): Api {
   const checked = withWriteGate(withKnownNamespaces(leveled, context), writeGate)
   const authorized = guard?.withAuthorization(checked) ?? checked
   const audited = withAudit(authorized, { clock, random, write, backlog, warn, table, keepsFields })
-  return { unary: guard?.withAuthentication(audited) ?? audited, streams, gateway, maps, guard }
+  const gated = withMigrationGate(audited, node)
+  const calls = guard?.withAuthentication(gated) ?? gated
+  return { unary: calls, streams: withMigrationGateOnStreams(streams, node), gateway, maps, guard }
 }
 
 function createAccessGuard(node: ApiNode, warn: Warn): Guard | undefined {

@@ -58,6 +58,7 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     archive: { isOn: () => false, requestUpTo: () => true },
     agingMsOf: () => 60_000,
     clusterLevel: () => 0,
+    minimumLevel: 0,
     passGapMsMax: Infinity,
     warn: () => {},
     onMismatch: (message) => assert.fail(message),

@@ -89,7 +89,7 @@ test('a node that had not heard of the finalization asks the client to try again
 })
 
 test('a peer that has not been heard holds no finalized field back, but an older one does', async () => {
-  for (const finalized of [10, commandLevel]) {
+  for (const finalized of [10, 15]) {
     const sent = (heard: number) =>
       send('TaskService/CreateTask', { task: keyed }, { heard, finalized })
     assert.deepEqual(await sent(0), {})

@@ -38,7 +38,11 @@ function handler(
     packr.unpack(
       await serveCheckIn(
         { propose, wallMs: () => 0, topology: state, table: new ResourceTable() },
-        { body: packr.pack(request), from: request.node, deadlineMs: 1_000 },
+        {
+          body: packr.pack({ version: '0.12.0', ...request }),
+          from: request.node,
+          deadlineMs: 1_000,
+        },
       ),
     ) as AdmissionOutcome
 }
@@ -81,9 +85,14 @@ test('every replica that is lost is renewed, under its own number', async () => 
 })
 
 test('a node that is older than the cluster is not admitted', async () => {
-  const ask = handler(undefined, '0.10.0')
+  const ask = handler(undefined, '0.13.0')
   const empty = { node: 3, incarnation: 71, isNew: true, lost: [] }
   await assert.rejects(ask(empty), { code: 'NODE_TOO_OLD' })
-  await assert.rejects(ask({ ...empty, version: '0.9.0' }), /runs 0.9.0, but the cluster uses 0.10/)
-  assert.equal((await ask({ ...empty, version: '0.10.0' })).admission, 'welcome')
+  await assert.rejects(ask({ ...empty, version: '0.9.0' }), /runs 0.9.0, but the cluster uses 0.13/)
+  assert.equal((await ask({ ...empty, version: '0.13.0' })).admission, 'welcome')
+})
+
+test('a node before 0.12.0 is not admitted, even to a cluster of its own version', async () => {
+  const empty = { node: 3, incarnation: 71, isNew: true, lost: [], version: '0.11.0' }
+  await assert.rejects(handler(undefined, '0.11.0')(empty), /works only beside 0\.12\.0 or later/)
 })

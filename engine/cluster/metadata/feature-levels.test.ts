@@ -77,7 +77,7 @@ test('TOPOLOGY-18: what is newer than what was finalized waits, and so does noth
 })
 
 test('FORMAT-1: the packed state waits for the finalization, and for every node', () => {
-  const older = { levels: { 1: commandLevel, 2: commandLevel, 3: 7 } }
+  const older = { levels: { 1: commandLevel, 2: commandLevel, 3: 7 }, finalized: 9 }
   const packs = [{ finalized: 7 }, older, {}].map((one) =>
     allowsAt(computeClusterLevel(known(one)), 'packedState'),
   )
@@ -88,11 +88,10 @@ test('FORMAT-1: the packed state waits for the finalization, and for every node'
   assert.deepEqual(thirds, [false, false, true])
 })
 
-test('TOPOLOGY-18: earlier values in audit records wait for level 9, and for every node', () => {
-  const older = { levels: { 1: commandLevel, 2: commandLevel, 3: 8 } }
-  const cases = [{ finalized: 8 }, older, { finalized: 9 }]
-  const keeps = cases.map((one) => isKnown(known(one), 'auditedFields'))
-  assert.deepEqual(keeps, [false, false, true])
+test('a level that the journal kept from before the migration does not undo it', () => {
+  const health = { levels: [{ node: 3, level: 15 }] }
+  const restarted = known({ levels: { 1: commandLevel, 2: commandLevel }, health, finalized: 16 })
+  assert.equal(computeClusterLevel(restarted), 16)
 })
 
 test('an entry of a newer version ends the node by name, and is not skipped', () => {

@@ -8,7 +8,13 @@
 //   TOPOLOGY-18. The features of a version wait until the upgrade to it is finalized; until then
 //       all nodes can roll back.
 
-import { latestLevel, metadataSince, oldestLevel, shardsSince } from '#base/feature-levels'
+import {
+  latestLevel,
+  metadataSince,
+  minimumLevel,
+  oldestLevel,
+  shardsSince,
+} from '#base/feature-levels'
 import type { ResourceField } from '#engine/catalog/resource-store'
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -32,7 +38,6 @@ export type Known =
   | ResourceKind
   | ResourceField
   | 'FORECAST_LATE'
-  | 'auditedFields'
   | 'newNodeId'
   | 'archiveBundles'
   | 'catalogRows'
@@ -53,8 +58,11 @@ export interface KnownLevels {
 
 /** Returns the highest level that is in force. */
 export function computeClusterLevel(known: KnownLevels): number {
+  // The journal may still hold the level that a node had before the migration. If that node is down
+  // when this one restarts, the cluster must not seem to need the migration again.
+  const floor = known.finalized >= minimumLevel ? minimumLevel : oldestLevel
   let level = commandLevel
-  while (level > oldestLevel && !isInForce(known, level)) level -= 1
+  while (level > floor && !isInForce(known, level)) level -= 1
   return level
 }
 

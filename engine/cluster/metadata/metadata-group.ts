@@ -27,6 +27,7 @@ import { JournalWriter } from './journal-writer.ts'
 import { createMetadataEvent } from './journal.ts'
 import { MetadataClient, type MetadataClientOptions } from './metadata-client.ts'
 import { encodeMetadataCommand, MetadataMachine } from './metadata-machine.ts'
+import { type Member, Migration } from './migration.ts'
 import { initialTopology } from './placement.ts'
 import { createFitnessCheck, type Replacement, Replacer } from './replacer.ts'
 import { metadataGroupId, type Topology } from './topology.ts'
@@ -57,6 +58,8 @@ export interface MetadataGroupOptions {
   readonly reportedRaftGroupStatus: (nodes: readonly number[]) => Promise<ReportedRaftGroupStatus>
   /** Returns the node's feature level, or undefined if it has not answered a ping. */
   readonly levelOf: (node: number) => number | undefined
+  /** Returns the version that the node runs, or undefined if it does not answer. */
+  readonly versionOf: (node: number) => string | undefined
   readonly onChange: (state: Topology) => void
   readonly onResources: () => void
   readonly onFatal: (error: unknown) => void
@@ -71,6 +74,7 @@ export class MetadataGroup {
   private readonly options: MetadataGroupOptions
   readonly failureDetector: FailureDetector
   readonly replacer: Replacer
+  readonly migration: Migration
   /**
    * Caches the cluster's feature level, which every shard proposal needs, until the next metadata
    * entry or background tick.
@@ -118,6 +122,9 @@ export class MetadataGroup {
     })
     const { client, leads } = this
     this.journal = new JournalWriter({ client, clock, warn })
+    const listMembers = (): Member[] =>
+      this.members.map((node) => ({ node, version: options.versionOf(node) }))
+    this.migration = new Migration({ client, leads, listMembers, warn })
     this.failureDetector = new FailureDetector({
       client,
       clock,
@@ -180,6 +187,7 @@ export class MetadataGroup {
         run: () => this.proposeBootstrap(),
       },
       { name: 'catch up on metadata', isEnabled: () => !this.isCurrent, run: () => this.catchUp() },
+      ...this.migration.backgroundJobs(),
       {
         name: 'flush metadata',
         isEnabled: () => machine.wantsFlush,

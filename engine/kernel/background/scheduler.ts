@@ -29,6 +29,13 @@ export interface BackgroundJob {
 /** A job passes this to `catch` for a failure that is routine, such as a call in an election. */
 export function retryAtNextRun(): void {}
 
+/** Returns a job that also waits for the condition. */
+export function enableOnlyIf(condition: () => boolean, job: BackgroundJob): BackgroundJob {
+  const { name, everyMs = 0, firstAfterMs = 0, waitsForPeak = false } = job
+  const isEnabled = (): boolean => condition() && job.isEnabled?.() !== false
+  return { name, everyMs, firstAfterMs, waitsForPeak, isEnabled, run: () => job.run() }
+}
+
 interface ScheduledJob {
   readonly job: BackgroundJob
   /** The time of the next run on the monotonic clock. It is infinite during a run. */

@@ -3,6 +3,7 @@
 // asks the node's dispatch loop for a pass.
 
 import { nodeOf } from '#base/brand'
+import { minimumLevel } from '#base/feature-levels'
 import type { ActivePauses } from '#engine/catalog/active-pauses'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
@@ -113,6 +114,7 @@ export function assembleShard(
     archive: node.archiver.ofRaftGroup(raftGroup),
     agingMsOf: shared.agingMsOf,
     clusterLevel: node.level,
+    minimumLevel,
     passGapMsMax: choosePassGapMsMax(clock),
     schedules: shared.schedules,
     allowsOwedRuns: () => node.allows('owedRuns'),
@@ -134,6 +136,7 @@ export function assembleShard(
     store,
     clock,
     ...sources,
+    minimumLevel,
     limits: shared.limits.view,
     limiter: limits,
     waiting,

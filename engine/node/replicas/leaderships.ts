@@ -38,7 +38,7 @@ export interface LeadershipsOptions {
   readonly isFit: (peer: NodeId) => boolean
   /** Whether a peer is alive, healthy and not drained, although it may be loading its backlog. */
   readonly isHealthy?: (peer: NodeId) => boolean
-  /** An operator has drained this node or is stopping it, so it should lead nothing. */
+  /** This node is drained, stopping or migrating, so it should lead nothing. */
   readonly isDrained: () => boolean
   readonly load: Pick<LoadMeter, 'defers'>
 }

@@ -70,6 +70,8 @@ export interface NodeContext {
   readonly topology: Topology
   readonly resources: MetadataClient
   readonly stopping: boolean
+  /** Whether the cluster's data is still below `minimumLevel`, so that no work may start. */
+  readonly isMigrating: boolean
   /**
    * Returns whether shards may use a feature, which requires that every node supports it
    * (TOPOLOGY-17).

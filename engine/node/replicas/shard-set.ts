@@ -157,6 +157,7 @@ export class ShardSet {
       isSettled: (raftGroup) => this.shards.get(raftGroup)?.scheduler.isSettled !== false,
       isBusy: () =>
         node.stopping ||
+        node.isMigrating ||
         node.isDrained() ||
         node.health.aside.isAside ||
         this.waitingCount() > 0 ||

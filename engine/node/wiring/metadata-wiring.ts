@@ -27,18 +27,24 @@ import { Trimmer } from '#engine/background/trimmer'
 import { resourceHandlers, type ResourceServicesContext } from '#engine/server/resource-handlers'
 import type { LeaderJobContext } from '#engine/api/service/leader-job'
 import { listAllWorkers } from '#engine/api/workers/list-workers'
+import type { OperationKind } from '#engine/catalog/operation-record'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { commandLevel, isKnown } from '#engine/cluster/metadata/feature-levels'
 import { reportedRaftGroupStatus } from '#engine/cluster/metadata/raft-group-status'
 import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
 import { callPeer } from '#engine/cluster/transport/peer-call'
-import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import { type BackgroundJob, enableOnlyIf } from '#engine/kernel/background/scheduler'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { fingerprintKeys } from '#engine/kernel/recovery-stamp'
 import { createStoreOpener } from './backup-wiring.ts'
 import type { RunningMember } from '../replicas/replica-manager.ts'
 import { listSendingPeers, type NodeParts } from '../replicas/shard-set.ts'
+
+const membershipOperations: ReadonlySet<OperationKind> = new Set([
+  'OPERATION_KIND_DRAIN_NODE',
+  'OPERATION_KIND_REMOVE_NODE',
+])
 
 export function startMetadataGroup(
   node: NodeParts,
@@ -64,6 +70,7 @@ export function startMetadataGroup(
     isAlive: (other) => peers.isAlive(other as NodeId),
     reportedRaftGroupStatus: (nodes) => reportedRaftGroupStatus(node.cluster, nodes),
     levelOf: (other) => (other === self ? commandLevel : peers.get(other as NodeId)?.commandLevel),
+    versionOf: (other) => peers.versionOf(other as NodeId),
     clockOffsetMs: (other) => node.clocks.peers().find((peer) => peer.node === other)?.offsetMs,
   })
 }
@@ -128,9 +135,18 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
-  const storesTransfers = () => node.allows('transferProgress')
+  // An operator may have to drain or remove a node before the migration. The records of those
+  // operations must then stay as an older release would have written them (MIGRATION-1).
+  const mayStart = (kind: OperationKind) => !node.isMigrating || membershipOperations.has(kind)
+  const storesTransfers = () => !node.isMigrating
   const isPostponing = () => node.background.load.defers('interruptible')
-  const operations = new OperationRunner({ ...context, steps, storesTransfers, isPostponing })
+  const operations = new OperationRunner({
+    ...context,
+    steps,
+    mayStart,
+    storesTransfers,
+    isPostponing,
+  })
   const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
   const forecast = new ForecastWatch({ ...context, mayEmit })
   const downloads = new IcalDownloads(context)
@@ -144,8 +160,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     problems,
     listPeers: () => listSendingPeers(node),
   })
-  const jobs = [
-    { name: 'start operations', run: () => operations.startOperations() },
+  const afterMigration: BackgroundJob[] = [
     ...backups.backgroundJobs(),
     ...checker.backgroundJobs(),
     backupLocation.backgroundJob(),
@@ -166,6 +181,10 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     ...createDeclarationApplier(node, context).backgroundJobs(),
     ...evaluator.backgroundJobs(),
     { name: 'send notifications', run: () => dispatcher.startSending() },
+  ]
+  const jobs = [
+    { name: 'start operations', run: () => operations.startOperations() },
+    ...afterMigration.map((job) => enableOnlyIf(() => !node.isMigrating, job)),
     ...raftGroup.failureDetector.backgroundJobs(),
     ...raftGroup.replacer.backgroundJobs(),
   ]

@@ -66,6 +66,10 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
     () => node.scrubber.scheduleSoon(),
   )
   const replicaOf = (raftGroup: number) => shards.locals.get(raftGroup as RaftGroupId)?.replica
+  // Peers of an unfinalized 0.12.0 take this node for one of theirs, and ask it for help.
+  const assertMayWork = (): void => {
+    if (node.isMigrating) throw node.metadata.migration.buildRefusal(node.self)
+  }
   let measured: { atMs: number; isFull: boolean; usage: Promise<DiskUsage> } | undefined
   return {
     status: async () => {
@@ -93,7 +97,10 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
       ),
     historyCoverage: ({ tier }) => ({ shards: shards.history.getCoverage(tier) }),
     history: ({ query, shards: steps }) => shards.history.read(query, steps),
-    backup: ({ order }) => backups.startOrPoll(order, findSnapshotSource(node, order.group)),
+    backup: ({ order }) => {
+      assertMayWork()
+      return backups.startOrPoll(order, findSnapshotSource(node, order.group))
+    },
     probeBackup: ({ location, backupId }) => backups.probe(location, backupId),
     archived: (reach) => node.archiver.mergePeerProgress(reach),
     restoredPoint: () => ({ point: restoredPointOf(node) }),
@@ -103,12 +110,19 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
     recover: ({ order }) => storeOrder(node.store, order),
     restart: () => void clock.after(restartAfterMs, () => node.emit({ type: 'restart' })),
     pauseBarrier: ({ timeoutMs }) => pauseBarrier(node, timeoutMs),
-    openRelay: () => shards.relays.open(),
+    openRelay: () => {
+      assertMayWork()
+      return shards.relays.open()
+    },
     pollRelay: (poll) => shards.relays.poll(poll),
-    offerLease: (offer) => shards.egress.answerOffer(offer),
+    offerLease: (offer) => {
+      assertMayWork()
+      return shards.egress.answerOffer(offer)
+    },
     reached: (news) =>
       shards.egress.reachability.note(news.destination).acceptHelper(news.node, news.isTrial),
     notify: async (message) => {
+      assertMayWork()
       if (node.leaderWork === undefined) throw createNotServedError('the metadata group')
       // The channel may just have been changed.
       await node.resources.refresh(message.options.timeoutMs)
@@ -131,6 +145,8 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   const memory = measureResidentMemory()
   if (memory.warning) findings.push({ kind: 'NODE_SICK', subject: 'files', text: memory.warning })
   if (node.isShuttingDown) findings.push({ kind: 'NODE_STOPPING', text: 'it is stopping' })
+  else if (node.isMigrating)
+    findings.push({ kind: 'NODE_STARTING', text: node.metadata.migration.explain() })
   else if (!node.isReady || node.isOpeningPorts)
     findings.push({ kind: 'NODE_STARTING', text: 'it is not ready yet' })
   else if (shards.isLoading)

@@ -63,8 +63,7 @@ export function connectPeers(
     onTombstone: (tombstone) => {
       leaving ??= leave(tombstone).catch(onFatal)
     },
-    versionRefusal: (peer, theirs) =>
-      node.startedMetadata && checkNodeVersion(node.startedMetadata.client, peer, theirs),
+    versionRefusal: (peer, theirs) => checkNodeVersion(node.startedMetadata?.client, peer, theirs),
     onPingFailed: (peer, failure) => node.peers.recordFailure(peer, failure),
     onPong: (peer, pong, times, isStreamStalled) => {
       node.clocks.observe(peer, { ...times, peerWallMs: pong.wallMs })

@@ -17,6 +17,7 @@ import {
   decodeOperation,
   hasEnded,
   isEndedByRunner,
+  type OperationKind,
   type OperationMessage,
   type OperationRecord,
 } from '#engine/catalog/operation-record'
@@ -59,11 +60,13 @@ interface RunnerOptions {
   readonly steps: OperationSteps
   /** Whether this node leads the metadata group and is not stopping. */
   readonly leads: () => boolean
+  /** Whether operations of this kind may start now. The others stay as they are. */
+  readonly mayStart?: (kind: OperationKind) => boolean
   /** Returns a node whose disk is too full for new work, if there is one. */
   readonly findFullNode?: () => number | undefined
   /** Whether this node is in a peak, in which due tasks go first. */
   readonly isPostponing?: () => boolean
-  /** Whether the cluster's feature level allows storing a page's `transfer`. */
+  /** Whether a page's `transfer` may be stored. Releases before 0.9.0 do not know it. */
   readonly storesTransfers?: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
@@ -91,7 +94,8 @@ export class OperationRunner {
     const records = this.options.store.table.list('operation')
     records.sort((a, b) => a.createdMs - b.createdMs)
     for (const { key, version, updatedMs, value } of records) {
-      const { operation } = decodeOnce(value)
+      const { operation, request } = decodeOnce(value)
+      if (this.options.mayStart?.(request.kind) === false) continue
       if (this.waitsForDisk(decodeOnce(value))) continue
       if (!hasEnded(operation)) this.begin(key, operation)
       else if (updatedMs + operationLimits.keptMs < nowMs) this.remove(key, version)
