@@ -110,11 +110,11 @@ export class CostMeter {
       sinkMs,
       diskBytes: now.machine.diskBytes - before.machine.diskBytes,
       diskFlushes: now.machine.diskFlushes - before.machine.diskFlushes,
-      logWrites: grown('log_writes'),
-      raftRounds: grown('raft_rounds'),
-      raftFrames: grown('raft_frames_sent'),
-      raftMessages: grown('raft_messages_sent'),
-      raftBytes: grown('raft_bytes_sent'),
+      logWrites: grown('log_writes_total'),
+      raftRounds: grown('raft_rounds_total'),
+      raftFrames: grown('raft_frames_sent_total'),
+      raftMessages: grown('raft_messages_sent_total'),
+      raftBytes: grown('raft_sent_bytes_total'),
       tickDelayMs: Math.max(this.tickDelayMs, findMaxTickDelay(now.metrics)),
       busyShare: busyMs / allMs,
       foreignShare: Math.max(0, busyMs - ownMs) / allMs,
@@ -134,7 +134,7 @@ export class CostMeter {
 }
 
 function findMaxTickDelay(metrics: readonly NodeMetrics[]): number {
-  return Math.max(0, ...metrics.map((m) => m.get('tick_delay_ms') ?? 0))
+  return 1_000 * Math.max(0, ...metrics.map((m) => m.get('raft_tick_delay_seconds') ?? 0))
 }
 
 async function takeReading(processes: MeteredProcesses): Promise<Reading> {

@@ -12,9 +12,9 @@ import type { Subject } from './subject.ts'
 export async function watchLeadership(subject: Subject): Promise<() => Promise<Figure[]>> {
   if (!(subject instanceof Lab)) return async () => []
   const termsBefore = await subject.terms()
-  const takenBefore = await subject.metric('attempts_taken')
+  const takenBefore = await subject.metric('attempts_taken_total')
   return async () => {
-    const taken = (await subject.metric('attempts_taken')) - takenBefore
+    const taken = (await subject.metric('attempts_taken_total')) - takenBefore
     return [
       {
         name: 'shards with a new leader',

@@ -25,10 +25,10 @@ groups:
 
       - alert: ScheddShardWithoutLeader
         # The metadata group, shard 0, needs a leader too. Followers vouch for a leader that is not
-        # scraped; nodes of version 0.5.0 report only whether they lead.
+        # scraped.
         expr: |
           max by (job) (schedd_cluster_shards) + 1
-            - sum by (job) (max by (job, shard) (schedd_shard_has_leader or schedd_shard_is_leader)) > 0
+            - sum by (job) (max by (job, shard) (schedd_shard_has_leader)) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -163,8 +163,7 @@ groups:
           runbook: docs/operate/runbooks.md#scheddnoderestarting
 
       - alert: ScheddDiskSpaceLow
-        # Nodes before 0.8.0 do not report how much space they want.
-        expr: schedd_disk_free_bytes < (schedd_disk_wanted_free_bytes or clamp_min(schedd_disk_used_bytes, 2 ^ 30))
+        expr: schedd_disk_free_bytes < schedd_disk_wanted_free_bytes
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -13,7 +13,6 @@ import { version } from '#engine/kernel/version'
 import { addBackupMetrics } from './backup-metrics.ts'
 import type { HealthMonitor } from './health-monitor.ts'
 import type { NodeLog } from '../process/log.ts'
-import { addAliases } from './metrics-aliases.ts'
 import { DiskMetrics } from './metrics-disk.ts'
 import { addForecastMetrics } from './metrics-forecast.ts'
 import { addNetworkMetrics } from './metrics-network.ts'
@@ -45,8 +44,6 @@ export function createMetricsCollector(
     await disk.refresh()
     await addProblemMetrics(page)
     await addQueueMetrics(page, node)
-    // Nothing is awaited until all values are read, so that a deprecated metric and its replacement
-    // have the same value.
     addDispatch(page, node)
     page.counter(
       'schedd_gateway_repairs_total',
@@ -61,13 +58,12 @@ export function createMetricsCollector(
     addHealth(page, node, health)
     addBackupMetrics(page, node)
     addForecastMetrics(page, node)
-    const { droppedLines } = log
     const counts = Object.entries(refusals?.counts ?? {})
     const refused = counts.map(([reason, count]): Sample => [{ reason }, count])
     page.counter(
       'schedd_log_lines_dropped_total',
       'Lines of the JSON log that its reader did not take',
-      droppedLines,
+      log.droppedLines,
     )
     page.counter(
       'schedd_calls_refused_total',
@@ -79,7 +75,6 @@ export function createMetricsCollector(
       'When the certificate of the node, or of its authority, expires',
       security === undefined ? [] : readCertificateExpiries(security.certificate.material),
     )
-    addAliases(page, node, { droppedLines, refused })
     return await page.text()
   }
 }

@@ -1,5 +1,5 @@
 // Tests a real node's metrics. A failure means that Prometheus refuses /metrics or the rules, a
-// query written for the last release finds nothing, or the manual lists other metrics, events or
+// user's dashboard loses a gauge, or the manual lists other metrics, events or
 // alerts than there are. After adding a metric: REWRITE=1 npm test -- monitoring/metrics
 
 import assert from 'node:assert/strict'
@@ -17,16 +17,10 @@ const root = join(import.meta.dirname, '../../..')
 const manualPath = join(root, 'docs/operate/monitoring.md')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
-/** All gauges, without their prefix. */
+/** Gauges that users' dashboards have queried since the first release, without their prefix. */
 const releasedNames = `ready shards_led tasks tasks_ready leases leases_elsewhere executor_in_flight
-  executor_in_flight_for_others executor_slots attempts_taken hosts_shut records_unflushed
-  raft_rounds raft_groups_asleep log_writes raft_snapshots_sent raft_snapshots_received
-  raft_snapshots_resumed raft_messages_dropped raft_frames_sent raft_messages_sent raft_bytes_sent
-  raft_frames_dropped tick_delay_ms log_lines_dropped memory_rss_bytes memory_heap_bytes
-  clock_offset_ms_node_2 calls_refused tasks_held queue_ready queue_oldest_ready_seconds`
-
-const successorOf = ({ help }: Family): string | undefined =>
-  /^Deprecated: use (\w+)$/.exec(help)?.[1]
+  executor_in_flight_for_others executor_slots records_unflushed raft_groups_asleep
+  memory_heap_bytes tasks_held queue_ready queue_oldest_ready_seconds`
 
 test("a real node's metrics", async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { nodes: 2, shards: 2 } })
@@ -41,31 +35,16 @@ test("a real node's metrics", async (t) => {
   })
   const families = parseMetricFamilies(page.text)
 
-  await t.test('promtool finds fault with nothing but released aliases', async (sub) => {
+  await t.test('promtool finds no fault', async (sub) => {
     const checked = await orSkip(sub, promtool(['check', 'metrics'], page.text))
     if (checked === undefined) return
-    const aliases = families.filter(successorOf).map(({ name }) => `${name} `)
-    const faults = checked.output.split('\n')
-    assert.deepEqual(
-      faults.filter((line) => !aliases.some((name) => line.startsWith(name))),
-      [],
-    )
+    assert.equal(checked.status, 0, checked.output)
   })
 
-  await t.test('released names are still gauges, and aliases equal their successors', () => {
+  await t.test('released names are still gauges', () => {
     const types = new Map(families.map(({ name, type }) => [name, type]))
     for (const name of releasedNames.split(/\s+/))
       assert.equal(types.get(`schedd_${name}`), 'gauge', name)
-    const samples = parseSamples(page.text)
-    for (const alias of families) {
-      const successor = successorOf(alias)
-      if (successor === undefined) continue
-      assert.ok(types.has(successor), successor)
-      if (!successor.endsWith('_total')) continue
-      assert.equal(samples.get(alias.name), samples.get(successor), alias.name)
-    }
-    const tickMs = samples.get('schedd_tick_delay_ms') ?? Number.NaN
-    assert.equal(samples.get('schedd_raft_tick_delay_seconds'), tickMs / 1_000)
   })
 
   await t.test('the manual lists them all', () => {
@@ -130,13 +109,11 @@ const dormantLabels: Readonly<Record<string, string>> = {
 }
 
 function tableOf(families: readonly Family[], page: string): string {
-  const rows = families
-    .filter((family) => successorOf(family) === undefined)
-    .map(({ name, type, help }) => {
-      const sample = new RegExp(`^${name}(?:_sum)?\\{(.*)\\}`, 'm').exec(page)?.[1]
-      const labels = (sample ?? dormantLabels[name] ?? '').match(/\w+(?==)/g) ?? []
-      return `| \`${name}\` | ${type} | ${labels.join(', ')} | ${help} |\n`
-    })
+  const rows = families.map(({ name, type, help }) => {
+    const sample = new RegExp(`^${name}(?:_sum)?\\{(.*)\\}`, 'm').exec(page)?.[1]
+    const labels = (sample ?? dormantLabels[name] ?? '').match(/\w+(?==)/g) ?? []
+    return `| \`${name}\` | ${type} | ${labels.join(', ')} | ${help} |\n`
+  })
   return `| metric | type | labels | meaning |\n|---|---|---|---|\n${rows.join('')}`
 }
 
