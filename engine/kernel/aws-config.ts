@@ -68,7 +68,6 @@ export const awsSchema = z
     stsEndpoint: roleSettings.stsEndpoint,
   })
   .prefault({})
-  .meta({ since: '0.8.0' })
   .describe('These settings govern the AWS roles of broker connections. Use the same on all nodes.')
 
 export type AwsConfig = z.infer<typeof awsSchema>

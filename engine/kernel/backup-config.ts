@@ -99,15 +99,12 @@ const s3Schema = z
     nodeRole: z
       .boolean()
       .optional()
-      .meta({ since: '0.8.0' })
       .describe("Whether the machine's own AWS role is used instead of an access key."),
-    roleArn: roleSettings.roleArn
-      .meta({ since: '0.8.0' })
-      .describe("A role to assume with the access key or the machine's role."),
-    externalId: roleSettings.externalId
-      .meta({ since: '0.8.0' })
-      .describe('The external id that this role demands.'),
-    stsEndpoint: roleSettings.stsEndpoint.meta({ since: '0.8.0' }),
+    roleArn: roleSettings.roleArn.describe(
+      "A role to assume with the access key or the machine's role.",
+    ),
+    externalId: roleSettings.externalId.describe('The external id that this role demands.'),
+    stsEndpoint: roleSettings.stsEndpoint,
     authorityFile: z
       .string()
       .min(1)
@@ -116,7 +113,6 @@ const s3Schema = z
     serverSideEncryption: z
       .enum(['AES256', 'aws:kms'])
       .optional()
-      .meta({ since: '0.6.0' })
       .describe(
         "The value of the x-amz-server-side-encryption header. Set it if the bucket's policy " +
           'requires that header.',
@@ -125,11 +121,8 @@ const s3Schema = z
       .string()
       .regex(/^[!-~]+$/, 'must be the id, alias or ARN of a key')
       .optional()
-      .meta({ since: '0.6.0' })
       .describe("The KMS key to use with aws:kms. It defaults to the bucket's key."),
-    proxy: proxySchema
-      .meta({ since: '0.6.0' })
-      .describe('The URL of an HTTP proxy through which the server is reached.'),
+    proxy: proxySchema.describe('The URL of an HTTP proxy through which the server is reached.'),
   })
   .refine(
     (s3) => (s3.accessKeyId === undefined) === (s3.secretAccessKeyFile === undefined),
@@ -156,7 +149,6 @@ export const backupSchema = z
     continuous: z
       .boolean()
       .default(false)
-      .meta({ since: '0.6.0' })
       .describe('Whether every change is archived within seconds, between the scheduled backups.'),
     offset: createCheckedString((text) => durationProblem(text, 0))
       .default('0s')
@@ -204,7 +196,6 @@ export const backupSchema = z
     error: 'is missing; backup.continuous needs scheduled backups to build on',
   })
   .prefault({})
-  .meta({ since: '0.2.0' })
   .describe('The backup settings must be the same on all nodes.')
 
 export type BackupConfig = z.infer<typeof backupSchema>

@@ -2,7 +2,8 @@
 // is generated from it. The cluster section is the same on all nodes.
 //
 // A new setting states its first version with `.meta({ since })`, unless its section is just as
-// new. The manual's list of what to remove before a rollback is generated from that.
+// new. The manual's list of what to remove before a rollback is generated from that. The mark goes
+// once no version that lacks the setting can be rolled back to.
 
 import { isIP } from 'node:net'
 import { z } from 'zod'
@@ -47,7 +48,6 @@ const node = z.strictObject({
   mayFoundCluster: z
     .boolean()
     .default(true)
-    .meta({ since: '0.6.0' })
     .describe(
       'Whether this node may create a new cluster on its own. If false, a node with an empty ' +
         'data directory and no other node in `cluster.nodes` waits until its cluster calls it. ' +
@@ -56,7 +56,6 @@ const node = z.strictObject({
     ),
   sharedFile: text
     .optional()
-    .meta({ since: '0.9.0' })
     .describe(
       "Another node's configuration, relative to this file. It supplies each setting that this " +
         'file lacks, but of the section `node` only `countOnMachine` and `memory`.',
@@ -66,7 +65,6 @@ const node = z.strictObject({
     .min(1)
     .max(101)
     .optional()
-    .meta({ since: '0.9.0' })
     .describe("The number of nodes that divide this machine's memory among them."),
   memory: memorySchema,
 })
@@ -110,7 +108,6 @@ const cluster = z.strictObject({
   addressesFrom: z
     .enum(['cluster', 'file'])
     .default('cluster')
-    .meta({ since: '0.6.0' })
     .describe(
       'Where this node looks up the addresses of nodes. With `file`, it uses `cluster.nodes` ' +
         'instead of the addresses stored in the cluster, and updates its own stored addresses. ' +
@@ -137,7 +134,6 @@ const cluster = z.strictObject({
   autoRebalance: z
     .boolean()
     .default(false)
-    .meta({ since: '0.6.0' })
     .describe(
       'Whether a rebalance starts automatically when an empty node could take replicas, or ' +
         'when a shard lacks a replica that a node could take. `schedd init` sets it to true.',
@@ -185,7 +181,6 @@ const timing = z.strictObject({
     .max(3_600_000)
     .refine((ms) => ms === 0 || ms >= 5_000, 'must be 0 or at least 5000')
     .default(30_000)
-    .meta({ since: '0.8.0' })
     .describe(
       'A node whose main thread uses this much CPU time without handling any input logs a stack ' +
         'and ends, so that it is restarted. It must be at least 5000, or 0 to turn this off.',
@@ -195,7 +190,6 @@ const timing = z.strictObject({
     .min(0)
     .max(1_800_000)
     .default(30_000)
-    .meta({ since: '0.8.0' })
     .describe(
       'How long a stop or a drain waits for running webhooks and messages. A stop then ' +
         'interrupts the rest. Set it to your longest attempt timeout.',
@@ -227,7 +221,6 @@ const tasks = z.strictObject({
   throttleProducers: z
     .boolean()
     .default(true)
-    .meta({ since: '0.8.0' })
     .describe(
       'Whether this node asks producers to wait after their batches when it is overloaded.',
     ),
@@ -255,7 +248,6 @@ const webhook = z.strictObject({
   connectAhead: z
     .boolean()
     .default(true)
-    .meta({ since: '0.10.0' })
     .describe(
       'Whether this node opens connections shortly before webhooks to many HTTPS hosts are due. ' +
         'Turn it off if receivers object to connections that wait for their first request.',
@@ -265,7 +257,6 @@ const webhook = z.strictObject({
     .min(1)
     .max(10_000)
     .default(128)
-    .meta({ since: '0.4.0' })
     .describe('How many attempts this node starts per commit while it is busy.'),
   allowNetworks: z
     .array(network)
@@ -285,7 +276,6 @@ const tlsSettings = z.strictObject({
   authorityFile: text.describe('The CA that certificates of nodes and clients must chain to.'),
   authorityKeyFile: text
     .optional()
-    .meta({ since: '0.6.0' })
     .describe(
       "The CA's private key. Set it instead of `certificateFile` and `keyFile` to have the " +
         'node issue and renew its own certificate, and admit machines that run `schedd join`.',
@@ -294,7 +284,6 @@ const tlsSettings = z.strictObject({
     .array(z.string().regex(/^[\w*.:-]{1,253}$/, 'must be a host name or an IP address'))
     .max(100)
     .optional()
-    .meta({ since: '0.6.0' })
     .describe(
       "Additional host names for the certificate, such as a load balancer's. This setting " +
         'requires `authorityKeyFile`.',
@@ -357,7 +346,6 @@ const admin = z.strictObject({
     .min(1)
     .max(86_400)
     .default(620)
-    .meta({ since: '0.7.0' })
     .describe(
       'How long an idle connection stays open. Keep it above the idle timeout of your load ' +
         'balancer, or callers get an occasional 502.',
@@ -391,16 +379,12 @@ const access = z.strictObject({
   tokens: tokens
     .optional()
     .describe('Lets callers authenticate with JWTs from an identity provider.'),
-  oidc: oidcSchema
-    .optional()
-    .meta({ since: '0.3.0' })
-    .describe('Lets people sign in to the dashboard by OpenID Connect.'),
+  oidc: oidcSchema.optional().describe('Lets people sign in to the dashboard by OpenID Connect.'),
   sessionHours: z
     .int()
     .min(1)
     .max(2_160)
     .default(12)
-    .meta({ since: '0.3.0' })
     .describe('How long a sign-in to the dashboard lasts at most.'),
 })
 
@@ -437,10 +421,7 @@ export const configSchema = z.strictObject({
       'These settings control how quickly a failure is detected, and how long a stop waits.',
     ),
   raft: raft.prefault({}).describe('This section configures the replicated log.'),
-  tasks: tasks
-    .prefault({})
-    .meta({ since: '0.2.0' })
-    .describe('This section limits the tasks that the API accepts.'),
+  tasks: tasks.prefault({}).describe('This section limits the tasks that the API accepts.'),
   webhook: webhook.prefault({}).describe('These settings control outgoing requests.'),
   tls: tls
     .optional()
@@ -448,13 +429,9 @@ export const configSchema = z.strictObject({
       'Without this section, no port uses TLS. The files are in PEM format, and the node ' +
         'reads them again when they change.',
     ),
-  client: client
-    .prefault({})
-    .meta({ since: '0.6.0' })
-    .describe('This section configures the port of the gRPC API.'),
+  client: client.prefault({}).describe('This section configures the port of the gRPC API.'),
   admin: admin
     .prefault({})
-    .meta({ since: '0.2.0' })
     .describe('This section configures the port of the REST API and the dashboard.'),
   access: access
     .optional()
@@ -464,7 +441,6 @@ export const configSchema = z.strictObject({
   insecure: z
     .boolean()
     .default(false)
-    .meta({ since: '0.6.0' })
     .describe(
       'Set this to true to silence the warnings about a node that is open to a network ' +
         'without `tls` or `access`.',
@@ -472,10 +448,7 @@ export const configSchema = z.strictObject({
   secrets: secrets
     .prefault({})
     .describe('These settings control the encryption of stored secrets.'),
-  metrics: metricsConfig
-    .prefault({})
-    .meta({ since: '0.2.0' })
-    .describe('This section controls what `/metrics` reports.'),
+  metrics: metricsConfig.prefault({}).describe('This section controls what `/metrics` reports.'),
   tracing: tracingSchema,
   backup: backupSchema,
   aws: awsSchema,

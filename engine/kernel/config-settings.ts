@@ -14,22 +14,23 @@ export interface Setting {
   readonly isRequired: boolean
   /** True if the value must never be printed. */
   readonly isSecret: boolean
-  /** The first version that accepts the setting. It defaults to that of its section. */
-  readonly since: string
+  /**
+   * The first version that accepts the setting. It defaults to that of its section, and is
+   * undefined if every version that one can roll back to accepts it.
+   */
+  readonly since: string | undefined
 }
-
-const firstVersion = '0.1.0'
 
 /** Lists all settings. Sections are listed too, each before its settings. */
 export function allSettings(schema: z.ZodType = configSchema): Setting[] {
   const root = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })
-  return flattenSettings(root, '', firstVersion)
+  return flattenSettings(root, '', undefined)
 }
 
 function flattenSettings(
   { properties = {}, required = [] }: SettingSchema,
   prefix: string,
-  sectionSince: string,
+  sectionSince: string | undefined,
 ): Setting[] {
   return Object.entries(properties).flatMap(([name, schema]) => {
     if (typeof schema === 'boolean') return []

@@ -13,7 +13,6 @@ export const memorySchema = z
   .union([z.string(), z.number()], { error: formatFault })
   .refine((amount) => findMemoryFault(amount) === undefined, { error: formatFault })
   .optional()
-  .meta({ since: '0.11.0' })
   .describe(
     'How much memory this node may take, such as `512MiB` or `2GiB`, and at least ' +
       `\`${memoryBytesMin / 2 ** 20}MiB\`. The node sizes its heap, caches and buffers to fit. ` +

@@ -14,16 +14,14 @@ export const notificationsSchema = z
         'SMTP relays, as host:port, that mail channels may use even on a private ' +
           'address or a standard mail port.',
       ),
-    proxy: proxySchema
-      .meta({ since: '0.6.0' })
-      .describe('The URL of an HTTP proxy through which `proxiedHosts` are reached.'),
+    proxy: proxySchema.describe(
+      'The URL of an HTTP proxy through which `proxiedHosts` are reached.',
+    ),
     proxiedHosts: z
       .array(z.string().regex(/^[a-z0-9.-]+$/, 'must be a host name in lower case, without a port'))
       .max(64)
       .default(['hooks.slack.com', 'events.pagerduty.com', 'events.eu.pagerduty.com'])
-      .meta({ since: '0.6.0' })
       .describe('The hosts of channels that go through `proxy`. Their addresses are not checked.'),
   })
   .prefault({})
-  .meta({ since: '0.2.0' })
   .describe('These settings control how notifications about queues and schedules are sent.')

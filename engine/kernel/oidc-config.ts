@@ -9,7 +9,6 @@ const text = z.string().min(1)
 export const requireVerifiedEmail = z
   .boolean()
   .default(false)
-  .meta({ since: '0.4.0' })
   .describe(
     'If this is true and `subjectClaim` is `email`, a token that has neither ' +
       '`email_verified` nor `xms_edov` is also refused.',
@@ -42,7 +41,6 @@ export const oidcSchema = z.strictObject({
   clientAuthentication: z
     .enum(['client_secret_basic', 'client_secret_post'])
     .optional()
-    .meta({ since: '0.6.0' })
     .describe(
       'How the client secret is sent. The default is `client_secret_basic`, unless the ' +
         'provider offers only `client_secret_post`.',
@@ -66,7 +64,6 @@ export const oidcSchema = z.strictObject({
       `must not have what the node sets itself: ${ownParameters.join(', ')}`,
     )
     .default({})
-    .meta({ since: '0.6.0' })
     .describe(
       "Parameters to add to the provider's sign-in URL, such as Google's `access_type: " +
         'offline`.',
@@ -75,7 +72,6 @@ export const oidcSchema = z.strictObject({
     .array(z.guid('must be the id of a tenant, which is a GUID').toLowerCase())
     .max(64)
     .default([])
-    .meta({ since: '0.6.0' })
     .describe(
       'The Entra ID tenants whose users may sign in. They are compared with the `tid` claim.',
     ),

@@ -35,7 +35,6 @@ export const tracingSchema = z
       .describe('The service.name of all spans of this node.'),
   })
   .prefault({})
-  .meta({ since: '0.2.0' })
   .describe('These settings control the OpenTelemetry traces of tasks.')
 
 export type TracingConfig = z.infer<typeof tracingSchema>

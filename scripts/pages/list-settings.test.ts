@@ -4,9 +4,16 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { z } from 'zod'
 import { environmentSettings } from '#engine/kernel/config'
 import { allSettings } from '#engine/kernel/config-settings'
-import { page, renderUpgradePage, settingsPage, upgradePage } from './list-settings.ts'
+import {
+  formatNewSettings,
+  page,
+  renderUpgradePage,
+  settingsPage,
+  upgradePage,
+} from './list-settings.ts'
 
 test('the page is what the schema says', () => {
   assert.equal(
@@ -21,8 +28,17 @@ test('the page is what the schema says', () => {
 test('the upgrade page lists what each older version refuses', () => {
   const text = renderUpgradePage()
   assert.equal(readFileSync(upgradePage, 'utf8'), text, 'run: node scripts/pages/list-settings.ts')
-  assert.match(text, /^\| 0\.7\.0 \|.*`timing.stopTimeoutMs`.*`aws` \|$/m)
-  assert.match(text, /^\| 0\.5\.0 \|.*`tls.names`/m)
+})
+
+test('a new setting is listed for the version before it, and a new section without its settings', () => {
+  const since = '0.13.0'
+  const schema = z.object({
+    node: z.object({ id: z.number(), color: z.string().meta({ since }) }),
+    cache: z.object({ bytes: z.number() }).meta({ since }),
+  })
+  assert.deepEqual(formatNewSettings(allSettings(schema)).split('\n').slice(2), [
+    '| 0.12.0 | `node.color`, `cache` |',
+  ])
 })
 
 test('every setting and variable is described', () => {

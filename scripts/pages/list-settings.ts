@@ -19,12 +19,20 @@ export function settingsPage(): string {
 
 export function renderUpgradePage(): string {
   const [head = ''] = readFileSync(upgradePage, 'utf8').split(marker)
-  const rows = [...Map.groupBy(allSettings(), ({ since }) => since)]
-    .sort(([a], [b]) => byVersion(b, a))
-    // Nothing is older than the first version.
-    .slice(0, -1)
-    .map(([since, added]) => [findVersionBefore(since), listOutermost(added).map(code).join(', ')])
-  return `${head}${marker}\n\n${formatTable(['version', 'settings'], rows)}\n`
+  return `${head}${marker}\n\n${formatNewSettings(allSettings())}\n`
+}
+
+/** Lists, for each version that one can roll back to, the settings that its successor added. */
+export function formatNewSettings(settings: readonly Setting[]): string {
+  const versions = new Set(settings.flatMap(({ since }) => since ?? []))
+  if (versions.size === 0) return 'This version adds no settings.'
+  const rows = [...versions]
+    .sort((a, b) => byVersion(b, a))
+    .map((version) => {
+      const added = settings.filter(({ since }) => since === version)
+      return [findVersionBefore(version), listOutermost(added).map(code).join(', ')]
+    })
+  return formatTable(['version', 'settings'], rows)
 }
 
 function findVersionBefore(version: string): string {

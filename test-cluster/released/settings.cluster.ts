@@ -17,7 +17,7 @@ test(`the schema says which settings ${lastRelease.version} knows`, async (t) =>
   const url = pathToFileURL(join(folder, 'engine/kernel/config-schema.ts')).href
   const { configSchema } = (await import(url)) as typeof import('#engine/kernel/config-schema')
   const known = new Set(allSettings(configSchema).map(({ path }) => path))
-  const old = allSettings().filter(({ since }) => !isOlder(lastRelease.version, since))
+  const old = allSettings().filter(({ since }) => !since || !isOlder(lastRelease.version, since))
   const stated = new Set(old.map(({ path }) => path))
   const unmarked = [...stated].filter((path) => !known.has(path)).join(', ')
   assert.equal(unmarked, '', `${unmarked}: a new setting needs .meta({ since: '${version}' })`)
