@@ -12,8 +12,6 @@ import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import { type Command, type OldBacklog, type TaskDefinition, workLane } from '#machine'
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
-import { backlogRange } from '#storage'
-import { packr } from './codec/layout.ts'
 import { windowAheadMs, windowStepMs } from './due-index-loader.ts'
 import { earlyTimesMax, findOldBacklog } from './old-backlog.ts'
 import { DueCounter } from './query/due-counter.ts'
@@ -332,35 +330,4 @@ test('WHEEL-9: an old backlog ends before a postponed removal', async (t) => {
   const previous = { untilMs: nowMs + 9_000, queues: [], earlyMs: [] }
   const backlog = findOldBacklog(driven.replica.due, { previous, nowMs, tasksMin: 0 })
   assert.ok(backlog !== undefined && backlog.untilMs < previous.untilMs)
-})
-
-test('WHEEL-9: the first start after 0.9.0 learns the old backlog from its index', async (t) => {
-  const fixture = await start(t)
-  const { driven, log } = fixture
-  const { appliedIndex, stateHashHigh, stateHashLow } = driven.replica.durable.shard
-  const batch = driven.store.batch()
-  const put = (table: number, keyHex: string, value: unknown): void => {
-    const { from } = backlogRange(soloRaftGroup, table)
-    batch.put(Buffer.concat([from, Buffer.from(keyHex, 'hex')]), packr.pack(value))
-  }
-  const removalsFromMs = { RETENTION: 90, RESERVATION: 200 }
-  const stamp = JSON.stringify({ frontier: { dueMs: 100 }, removalsFromMs, orderedCount: 2 })
-  put(0, '', [`4,${appliedIndex},${stateHashHigh},${stateHashLow}`, stamp])
-  put(5, '00000000000000050000000000000001', 'a lease')
-  put(6, '01', ['default/mail', [50_000, 0, 0, 1, 20, 50_000]])
-  put(6, '02', ['default/chat', [1, 0, 0, 1, 30, 1]])
-  put(7, '01', [[[1, 2, 7]], []])
-  put(8, '01', [[1, 3, 8]])
-  await driven.store.write(batch)
-  await driven.restart()
-  const expected = { untilMs: 90, queues: ['default/mail'], earlyMs: [5, 7, 8, 30] }
-  assert.deepEqual(driven.replica.durable.oldBacklog, expected)
-
-  await until(() => !driven.replica.isLoading)
-  advance(fixture, 1)
-  await driven.follow(log)
-  await driven.replica.flush()
-  await driven.restart()
-  await driven.replica.loadAhead()
-  assert.equal(driven.replica.durable.oldBacklog, undefined, 'the index is of an earlier state')
 })

@@ -67,7 +67,7 @@ function exemptNeededTimers(machine: Machine, backlog: OldBacklog): OldBacklog |
 }
 
 /** Lets a start load these times first. The backlog ends where they become too many. */
-export function addEarlyTimes(backlog: OldBacklog, addedMs: number[]): OldBacklog | undefined {
+function addEarlyTimes(backlog: OldBacklog, addedMs: number[]): OldBacklog | undefined {
   const times = [...new Set([...backlog.earlyMs, ...addedMs])].sort((a, b) => a - b)
   const untilMs = Math.min(backlog.untilMs, times[earlyTimesMax] ?? Infinity)
   if (untilMs <= 0) return undefined
@@ -79,7 +79,7 @@ export function addEarlyTimes(backlog: OldBacklog, addedMs: number[]): OldBacklo
  * one dead receiver. They must not wait for another queue's millions, so a start loads their times
  * early, as long as that takes no more than `tasksMax` timers in all.
  */
-export function exemptSmallQueues(
+function exemptSmallQueues(
   old: ReturnType<DueCounts['listTimesBefore']>,
   backlog: OldBacklog,
   tasksMax: number,

@@ -26,7 +26,7 @@ import {
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
-import { backlogRange, keys, stagedChunks, type StateStore, undoLargeWrite } from '#storage'
+import { keys, stagedChunks, type StateStore, undoLargeWrite } from '#storage'
 import { type BacklogBudget, computeCacheBounds, unlimitedBudget } from './backlog-budget.ts'
 import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
 import { StateHashRing } from './state-hash-ring.ts'
@@ -41,7 +41,6 @@ import { Flusher } from './flusher.ts'
 import { findOldBacklog, hasLargeBacklog } from './old-backlog.ts'
 import { type NamespaceBytes, updatePayloadBytes } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
-import { readReleasedIndex } from './released-index.ts'
 import { RowCache } from './row-cache.ts'
 import { installStream, stageStream } from './shard-snapshot.ts'
 import type { TaskTracer } from './task-tracer.ts'
@@ -186,7 +185,6 @@ export class ShardReplica implements StateMachine {
       bytes === undefined ? { shard: emptyShardMeta, membership: bootstrap } : decodeMeta(bytes)
     this.term = this.durable.shard.appliedTerm as Term
     await this.countPayloadBytes()
-    await this.adoptReleasedIndex()
     const { store, group } = this
     const onArrival = (): void => this.onApplied()
     const bounds = computeCacheBounds(this.backlogBudget())
@@ -251,19 +249,6 @@ export class ShardReplica implements StateMachine {
       payloadBytes = updatePayloadBytes(payloadBytes, changes)
     }
     this.flusher.stored = { ...this.durable, payloadBytes }
-  }
-
-  private async adoptReleasedIndex(): Promise<void> {
-    const { store, group, durable } = this
-    if (store.get(backlogRange(group).from) === undefined) return
-    const view = store.view()
-    try {
-      const { oldTasksMin } = this.backlogBudget()
-      const oldBacklog = await readReleasedIndex(view, group, durable.shard, oldTasksMin)
-      if (oldBacklog !== undefined) this.flusher.stored = { oldBacklog, ...durable }
-    } finally {
-      await view.close()
-    }
   }
 
   bind(handle: RaftGroupHandle, onApplied: () => void): void {

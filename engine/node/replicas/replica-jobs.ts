@@ -65,7 +65,7 @@ export function createOldBacklogJob(
   return { name: 'note old backlogs', everyMs: 10_000, run }
 }
 
-/** Creates the job that deletes the backlog index of version 0.9.0, first row first. */
+/** Creates the job that deletes the backlog index that version 0.9.0 has left in a store. */
 export function createOldIndexJob(
   { background, store }: Pick<NodeContext, 'background' | 'store'>,
   shards: Shards,
