@@ -1,7 +1,7 @@
 // Builds the Debian package. It puts the files that package.ts has gathered at their installed
 // paths, and adds the control files.
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -87,5 +87,5 @@ function changelog(control: string): Uint8Array {
 }
 
 function md5(file: string): string {
-  return createHash('md5').update(readFileSync(file)).digest('hex')
+  return hash('md5', readFileSync(file))
 }

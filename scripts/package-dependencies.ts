@@ -2,7 +2,7 @@
 // uses the versions in package-lock.json, downloads the binaries for other architectures, and
 // leaves out the files that are never loaded.
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import {
@@ -121,7 +121,7 @@ async function findOrFetchPackage(path: string, locked: Locked, target: Target):
   const options = ['--prefer-offline', '--dry-run=false', '--pack-destination', folder]
   await runTool('npm', ['pack', release, ...options])
   const archive = join(folder, readdirSync(folder)[0] ?? '')
-  const integrity = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`
+  const integrity = `sha512-${hash('sha512', readFileSync(archive), 'base64')}`
   if (integrity !== locked.integrity) {
     throw new PackageFailure(
       `${release} has the hash ${integrity}, not the pinned ${locked.integrity}: ` +

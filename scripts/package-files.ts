@@ -1,7 +1,7 @@
 // File and archive helpers for building the release packages. They are reproducible: the same
 // sources give the same bytes.
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import {
   cpSync,
   globSync,
@@ -132,10 +132,9 @@ export function step(
 
 export function writeChecksums(): string {
   const files = readdirSync(packages).filter((name) => name.startsWith('schedd'))
-  const lines = files.sort().map((name) => {
-    const hash = createHash('sha256').update(readFileSync(join(packages, name)))
-    return `${hash.digest('hex')}  ${name}\n`
-  })
+  const lines = files
+    .sort()
+    .map((name) => `${hash('sha256', readFileSync(join(packages, name)))}  ${name}\n`)
   write(join(packages, 'SHA256SUMS'), lines.join(''))
   return 'SHA256SUMS'
 }

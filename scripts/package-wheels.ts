@@ -1,7 +1,7 @@
 // Builds the wheels for pip: one with the Python client, and one with the server and its Node.js,
 // whose files package.ts gathers. A wheel is a zip archive, so building one needs no Python.
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Zippable, zipSync } from 'fflate'
@@ -136,10 +136,9 @@ function writeWheel(wheel: Wheel, folder: string, isQuick: boolean): string {
     info('WHEEL', ['Wheel-Version: 1.0', `Root-Is-Purelib: ${isPure}`, `Tag: ${tag}`]),
     ...(entryPoints.length === 0 ? [] : [info('entry_points.txt', entryPoints)]),
   ]
-  const record = entries.map(({ path, data }) => {
-    const hash = createHash('sha256').update(data).digest('base64url')
-    return `"${path}",sha256=${hash},${data.length}`
-  })
+  const record = entries.map(
+    ({ path, data }) => `"${path}",sha256=${hash('sha256', data, 'base64url')},${data.length}`,
+  )
   entries.push(info('RECORD', [...record, `${stem}.dist-info/RECORD,,`]))
   const file = join(folder, `${stem}-${tag}.whl`)
   write(file, zip(entries, isQuick ? 0 : 6))

@@ -83,8 +83,7 @@ class OpenCluster implements TestCluster {
     }
     if (typeof handler !== 'function') throw new TypeError('handler: must be a function')
     const { origin, pathname } = new URL(url)
-    const server = this.servers.get(origin) ?? new HandlerServer(origin)
-    this.servers.set(origin, server)
+    const server = this.servers.getOrInsertComputed(origin, () => new HandlerServer(origin))
     server.handlers.set(pathname, handler)
     const port = await server.port
     this.assertOpen()

@@ -19,7 +19,7 @@ export function runWithSeed({ file, seed, seeds, test }: SeededRun): Promise<Pro
     paths: [file],
     env: { SEED: String(seed), SEEDS: String(seeds ?? '') },
     ...limitByCpuTime({ testMsMax: msMax, msMax }),
-    namePattern: test && `^${test.replaceAll(/[$()*+./?[\\\]^{|}]/g, '\\$&')}$`,
+    namePattern: test && `^${RegExp.escape(test)}$`,
   })
 }
 

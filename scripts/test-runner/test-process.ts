@@ -5,7 +5,7 @@
 //   RUNNER-3. The text kept of one process is bounded.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root } from '../steps.ts'
@@ -55,40 +55,36 @@ const batchMain = join(import.meta.dirname, 'batch-main.ts')
 const running = new Set<ChildProcess>()
 
 export async function runTestProcess(what: TestProcess): Promise<ProcessResult> {
-  const folder = mkdtempSync(join(tmpdir(), 'schedd-test-'))
-  const reportFile = join(folder, 'report.jsonl')
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'schedd-test-'))
+  const reportFile = join(folder.path, 'report.jsonl')
   const startedAt = performance.now()
-  try {
-    const env = {
-      ...(what.hidesHost ? buildQuickEnvironment(folder) : process.env),
-      // A killed process runs no hooks, so it must save its nodes' logs before this time.
-      SCHEDD_TEST_DEADLINE: String(Date.now() + what.msMax),
-      ...what.env,
-    }
-    const ended = await runProcess(nodeArguments(what, reportFile), env, what)
-    const ms = performance.now() - startedAt
-    const reports = splitReportByFile(what.paths, readReport(reportFile))
-    const weightSum = reports.reduce((sum, { weight }) => sum + weight, 0)
-    // Attribute a crash or a timeout to the file that was running, or else to the last one.
-    const blamed = reports.find(({ hasEnded }) => !hasEnded) ?? reports.at(-1)
-    const hasFailure = reports.some(({ facts }) => count(facts, 'fail') > 0)
-    const files = reports.map((report): FileResult => {
-      const ofProcess = report === blamed ? describeExitProblem(ended, hasFailure) : undefined
-      const isOfBatch = ofProcess !== undefined && report.hasEnded && reports.length > 1
-      const problem = isOfBatch
-        ? `or an earlier file of its batch ${ofProcess}`
-        : (ofProcess ?? describeReportProblem(report, what))
-      return {
-        path: report.path,
-        facts: report.facts,
-        problem,
-        ms: (ms * report.weight) / weightSum,
-      }
-    })
-    return { files, output: ended.output, ms }
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
+  const env = {
+    ...(what.hidesHost ? buildQuickEnvironment(folder.path) : process.env),
+    // A killed process runs no hooks, so it must save its nodes' logs before this time.
+    SCHEDD_TEST_DEADLINE: String(Date.now() + what.msMax),
+    ...what.env,
   }
+  const ended = await runProcess(nodeArguments(what, reportFile), env, what)
+  const ms = performance.now() - startedAt
+  const reports = splitReportByFile(what.paths, readReport(reportFile))
+  const weightSum = reports.reduce((sum, { weight }) => sum + weight, 0)
+  // Attribute a crash or a timeout to the file that was running, or else to the last one.
+  const blamed = reports.find(({ hasEnded }) => !hasEnded) ?? reports.at(-1)
+  const hasFailure = reports.some(({ facts }) => count(facts, 'fail') > 0)
+  const files = reports.map((report): FileResult => {
+    const ofProcess = report === blamed ? describeExitProblem(ended, hasFailure) : undefined
+    const isOfBatch = ofProcess !== undefined && report.hasEnded && reports.length > 1
+    const problem = isOfBatch
+      ? `or an earlier file of its batch ${ofProcess}`
+      : (ofProcess ?? describeReportProblem(report, what))
+    return {
+      path: report.path,
+      facts: report.facts,
+      problem,
+      ms: (ms * report.weight) / weightSum,
+    }
+  })
+  return { files, output: ended.output, ms }
 }
 
 export const hasPassed = (result: FileResult): boolean =>

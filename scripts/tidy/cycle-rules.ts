@@ -41,10 +41,9 @@ function findCyclesAmong(tree: Tree, nodeOf: (path: string) => string): Finding[
   const graph = new Map<string, Set<string>>()
   for (const file of tree.files) {
     const from = nodeOf(file.path)
-    const targets = graph.get(from) ?? new Set()
+    const targets = graph.getOrInsert(from, new Set())
     for (const target of listImportedFiles(file, tree)) targets.add(nodeOf(target))
     targets.delete(from)
-    graph.set(from, targets)
   }
   return findGraphCycles(graph)
 }
