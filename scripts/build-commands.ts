@@ -11,7 +11,7 @@ import { dist } from './package-files.ts'
 const folder = join(dist, 'cli')
 
 /** The packages that a call to a cluster needs. They also stay installed, with their licences. */
-const bundledPackages = /^(commander|yaml|protobufjs|@grpc)($|\/)/
+const bundledPackages = /^(commander|yaml|protobufjs|@grpc|@exodus)($|\/)/
 
 /** Run this after the subpath imports have been resolved. */
 export async function bundleCommands(): Promise<string> {
