@@ -51,14 +51,14 @@ test('only a test of real servers has no limit on its CPU time (RUNNER-5)', () =
   assert.equal(ofSimulation.msMax, 4 * ofServers.msMax)
 })
 
-test('a test gets more time when it covers all releases', () => {
+test('a test gets more time when the check of a release extends it', () => {
   const limitOf = (path: string, env: Record<string, string>): number => {
     const job = { isShort: false, startsServers: true, seconds: 300 }
     return chooseTimeLimits({ ...job, isExtended: isExtended(path, env) }).msMax
   }
-  const [upgrade, all] = ['test-cluster/released/upgrade.cluster.ts', { RELEASED_ALL: '1' }]
-  assert.equal(limitOf(upgrade, all), 8 * limitOf(upgrade, {}))
-  assert.equal(limitOf('test-cluster/interfaces/api/other.cluster.ts', all), limitOf(upgrade, {}))
+  const [python, all] = ['test-cluster/released/programs/python.cluster.ts', { RELEASED_ALL: '1' }]
+  assert.equal(limitOf(python, all), 8 * limitOf(python, {}))
+  assert.equal(limitOf('test-cluster/interfaces/api/other.cluster.ts', all), limitOf(python, {}))
 })
 
 test('a process that ends early names the last test that it has reported', async () => {

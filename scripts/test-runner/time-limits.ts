@@ -22,8 +22,8 @@ const idleShareMax = 0.02
 /** A process may get as little as this share of a core, and still use up its CPU time. */
 const coreShareMin = 1 / 4
 /** The check of a release sets these variables, which give the tests in a folder more work. */
-const extendedFolders = { RELEASED_ALL: '/released', GIT_INSTALL: '/packages/' }
-/** Such a test may take this many times its recorded duration, as it covers up to eight releases. */
+const extendedFolders = { RELEASED_ALL: '/released/programs/', GIT_INSTALL: '/packages/' }
+/** Such a test may take this many times its recorded duration. */
 const extendedFactor = 8
 
 export function isExtended(path: string, env: NodeJS.ProcessEnv): boolean {

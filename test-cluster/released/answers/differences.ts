@@ -22,6 +22,11 @@ const mayDiffer: readonly MayDiffer[] = [
   { place: /\.lastUsedTime$/, reason: 'asking with a key is using it' },
   { place: /\.stats\.workerCount$/, reason: 'a node knows of a worker only once it has polled' },
   { place: /\.leaseExpireTime$/, reason: 'a new leader gives each lease its full time again' },
+  {
+    place: /operations\[\d+\]\.updateTime$/,
+    was: /^"2027-03-29T08:15:40\.203Z"$/,
+    reason: 'the waiting backfill of 0.12.0 stores its progress again when a node continues it',
+  },
   // The occurrences that did run are also compared in the list of tasks.
   {
     place: /\/occurrences.*\.(endTime|expireTime)$/,

@@ -8,7 +8,7 @@ import type { ReceivedRequest } from '#test-cluster/rig/receiver/receiver'
 import { getList } from '../answers/questions.ts'
 import { startJob } from '../executors/step-worker.ts'
 import { level16Home, listYearlyRuns, makeLevel16Task } from '../fill/level-16.ts'
-import { asString, type JsonObject, write } from '../rest.ts'
+import { ask, asString, type JsonObject, write } from '../rest.ts'
 import { awaitState } from './level-12.ts'
 
 type Timeout = { readonly signalTimeout: string } | { readonly signalUntil: string }
@@ -42,20 +42,6 @@ async function finishJob(address: string, handler: string, isSignalled: boolean)
   await job.report('complete')
 }
 
-/** Leases `overruns` for a worker whose handlers may keep running after their timeout. */
-export async function leaseOverrunner(
-  address: string,
-): Promise<{ readonly leaseToken: string; readonly overrunLimit: string }> {
-  const worker = { workerId: 'slow', leaseTtl: '43200s', reportsTimeouts: true }
-  const { attempt, overrunLimit } = await eventually('a worker has the task', async () => {
-    const wanted = { queues: ['default'], handlers: ['overruns'] }
-    const answer = await post(address, 'tasks:lease', { ...worker, ...wanted })
-    return getList(answer, 'assignments')[0] ?? 'not yet'
-  })
-  const leaseToken = asString((attempt as JsonObject)['leaseToken'])
-  return { leaseToken, overrunLimit: asString(overrunLimit) }
-}
-
 /** Call this a day after the recording. */
 export async function finishLevel16(
   address: string,
@@ -67,9 +53,23 @@ export async function finishLevel16(
   await post(address, 'deadLetters/repaired:redrive')
   await finishJob(address, 'repaired', true)
   await sendSignal(address, 'acted', 'TOO_LATE')
-  // Two attempts in a row have been abandoned, so the third may overrun by three hours.
-  assert.equal((await leaseOverrunner(address)).overrunLimit, '10800s')
+  await finishOverrun(address)
   await finishBackfill(address, requests)
+}
+
+/** The recorded lease was in its second period of five minutes. The next one begins after the start. */
+async function finishOverrun(address: string): Promise<void> {
+  const { leaseToken } = await eventually('the third period of the overrun', async () => {
+    const { task } = await ask(address, `GET ${level16Home}/tasks/overruns`)
+    const attempt = (task as JsonObject)['inFlightAttempt'] as JsonObject
+    const problems = getList(await ask(address, `GET ${level16Home}/problems`), 'problems')
+    const overrun = problems.find(({ kind }) => kind === 'PROBLEM_KIND_OVERRUN')
+    const grantedMs =
+      Date.parse(asString(attempt['deadlineTime'])) - Date.parse(asString(overrun?.['sinceTime']))
+    return grantedMs >= 15 * 60_000 ? attempt : `it has been given ${grantedMs} ms`
+  })
+  await post(address, 'tasks/overruns:complete', { report: { leaseToken } })
+  await awaitState(address, 'overruns', 'COMPLETED', level16Home)
 }
 
 async function finishBackfill(

@@ -1,8 +1,9 @@
 // Takes the steps of the jobs in fill/level-16.ts, and lets one of them outlast its timeout.
 
 import { eventually } from '#test-cluster/rig/cluster-fixture'
-import { beginWait, failAfterTimeout, leaseOverrunner, sendSignal } from '../checks/level-16.ts'
+import { beginWait, failAfterTimeout, sendSignal } from '../checks/level-16.ts'
 import { startJob } from '../executors/step-worker.ts'
+import { lease } from '../executors/work.ts'
 import { level16Home } from '../fill/level-16.ts'
 import { ask } from '../rest.ts'
 
@@ -26,7 +27,8 @@ export async function signalLate(address: string): Promise<void> {
 
 /** Starts an attempt of `overruns`, and resolves when it has outlasted its timeout. */
 export async function beginOverrun(address: string): Promise<void> {
-  const { leaseToken } = await leaseOverrunner(address)
+  const worker = { workerId: 'slow', leaseTtl: '43200s', reportsTimeouts: true }
+  const leaseToken = await lease(address, level16Home, { ...worker, handlers: ['overruns'] })
   await eventually('the overrun has begun', async () => {
     const call = `POST ${level16Home}/tasks/overruns:heartbeat`
     const said = JSON.stringify(await ask(address, call, { report: { leaseToken } }))
