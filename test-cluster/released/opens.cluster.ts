@@ -84,9 +84,9 @@ async function open(t: TestContext, release: Release): Promise<void> {
       if (released === undefined) return
       // This test's own calls are added to the audit log.
       const { auditEvents: _, ...answers } = recording.answers
-      for (const [turn, program] of [released, undefined].entries()) {
+      for (const program of [released, undefined]) {
         assert.equal(await now.cluster.process(1).stop(), 0)
-        now = await startAt(recording.atMs + (turn + 1) * 5_000, program)
+        now = await startAt(now.nowMs(), program)
         await compare(now, answers, release)
       }
     })
