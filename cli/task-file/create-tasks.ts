@@ -196,11 +196,12 @@ function describeRowError(error: SchedulerError): string {
 
 /** `lastLine` is the line of the last row that was sent or refused, if there was one. */
 function invalidTextError(file: string, lastLine: number | undefined): UsageError {
+  const findLines = "LC_ALL=C.UTF-8 grep -naxv '.*' FILE"
   const unsent = lastLine === undefined ? 'no row' : `no row after the one in line ${lastLine}`
   return new UsageError(
     `--file: ${file === '-' ? 'standard input' : file} is not UTF-8, so ${unsent} was sent`,
     'it may be a workbook, or have characters of another encoding, such as Windows-1252',
-    `save it as "CSV UTF-8", or correct the lines that grep -naxv '.*' FILE lists; ` +
+    `save it as "CSV UTF-8", or correct the lines that ${findLines} lists; ` +
       'then run the same command again: an unchanged row is not created twice',
   )
 }
