@@ -18,7 +18,6 @@ const openMethods: ReadonlySet<string> = new Set<MethodPath>([
   'ClusterService/ListShards',
   'ClusterService/GetShard',
   'ClusterService/UpdateNode',
-  'ClusterService/DrainNode',
   'ClusterService/UndrainNode',
   'ClusterService/RemoveNode',
   'ClusterService/RecoverCluster',

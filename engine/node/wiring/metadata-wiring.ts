@@ -41,11 +41,6 @@ import { createStoreOpener } from './backup-wiring.ts'
 import type { RunningMember } from '../replicas/replica-manager.ts'
 import { listSendingPeers, type NodeParts } from '../replicas/shard-set.ts'
 
-const membershipOperations: ReadonlySet<OperationKind> = new Set([
-  'OPERATION_KIND_DRAIN_NODE',
-  'OPERATION_KIND_REMOVE_NODE',
-])
-
 export function startMetadataGroup(
   node: NodeParts,
   { id, bootstrap }: RunningMember,
@@ -135,9 +130,10 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
-  // An operator may have to drain or remove a node before the migration. The records of those
+  // An operator may have to remove several dead nodes before the migration. The records of those
   // operations must then stay as an older release would have written them (MIGRATION-1).
-  const mayStart = (kind: OperationKind) => !node.isMigrating || membershipOperations.has(kind)
+  const mayStart = (kind: OperationKind) =>
+    !node.isMigrating || kind === 'OPERATION_KIND_REMOVE_NODE'
   const storesTransfers = () => !node.isMigrating
   const isPostponing = () => node.background.load.defers('interruptible')
   const operations = new OperationRunner({
