@@ -19,6 +19,8 @@ const defaultPort = '7400'
 const demoPortOffset = 90
 /** A node that exits, or is killed as an experiment, is restarted after this. */
 const restartDelayMs = 10_000
+const finalizeDelayMs = 200
+const finalizeTriesMax = 150
 
 export function registerDev(program: Command): void {
   program
@@ -49,8 +51,9 @@ async function dev(options: DevOptions): Promise<number> {
   const directory = resolve(options.directory)
   const known = existsSync(join(directory, 'node-1', 'data', 'node.json'))
   const earlier = known ? readEarlierSize(directory, askedNodes) : undefined
-  // Two empty nodes would found a second cluster of the same name beside the single one.
-  const nodes = earlier?.nodes === 1 ? 1 : askedNodes
+  // Further empty nodes could found a second cluster of the same name, and an upgrade would wait for
+  // nodes that are left out.
+  const nodes = earlier?.nodes ?? askedNodes
   // Ctrl-C should not wait long for a receiver that sits at a breakpoint.
   const timing = { stopTimeoutMs: 3_000 }
   const cluster = await ProcessCluster.create({
@@ -64,13 +67,14 @@ async function dev(options: DevOptions): Promise<number> {
   const say = (text: string): void => {
     process.stdout.write(`${text}\n`)
   }
-  say(`schedd dev: ${nodes} ${nodes === 1 ? 'node' : 'nodes'}, data in ${options.directory}`)
+  say(`schedd dev: ${countNodes(nodes)}, data in ${options.directory}`)
   say(known ? 'found the data of an earlier run' : 'starting with empty data directories')
   if (nodes !== askedNodes)
-    say(`warning: that run had one node; for ${askedNodes} nodes, give another --directory`)
+    say(`warning: that run had ${countNodes(nodes)}; for ${askedNodes}, give another --directory`)
   const ended = untilInterrupted()
   try {
-    const isInterrupted = await Promise.race([cluster.start(), ended.then(() => true)])
+    const started = cluster.start().then(() => (known ? finalize(cluster.endpoints) : undefined))
+    const isInterrupted = await Promise.race([started, ended.then(() => true)])
     if (isInterrupted === true) return await cluster.close().then(() => 0)
   } catch (error) {
     await cluster.close()
@@ -117,6 +121,31 @@ async function dev(options: DevOptions): Promise<number> {
   await cluster.close()
   say('stopped')
   return 0
+}
+
+const countNodes = (count: number): string => `${count} ${count === 1 ? 'node' : 'nodes'}`
+
+/**
+ * Turns on this version's features in the data of an earlier one. A real cluster leaves that to its
+ * operator, who may want to roll back.
+ */
+async function finalize(endpoints: readonly string[]): Promise<void> {
+  const { SchedulerClient, SchedulerError } = await import('#sdk')
+  const client = new SchedulerClient({ endpoints: [...endpoints] })
+  try {
+    for (let tryCount = 1; ; tryCount += 1) {
+      try {
+        return void (await client.call('FinalizeUpgrade', {}))
+      } catch (error) {
+        // A node can be ready before each of its peers has answered its ping.
+        const isEarly = error instanceof SchedulerError && error.code === 'NODE_TOO_OLD'
+        if (!isEarly || tryCount === finalizeTriesMax) throw error
+        await sleep(finalizeDelayMs)
+      }
+    }
+  } finally {
+    await client.close()
+  }
 }
 
 /** A cluster keeps its number of shards for life. Before 0.8.0, a single node got only one. */

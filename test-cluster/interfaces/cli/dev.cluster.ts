@@ -9,6 +9,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import test, { type TestContext } from 'node:test'
+import { version } from '#engine/kernel/version'
+import { lastBeforeLevel16, unpackReleased } from '#test-cluster/released/released-program'
+import { orSkip } from '#test-cluster/rig/servers/missing-tool'
 import { SchedulerClient } from '#sdk'
 import { clientFor, clusterFor } from '#test-cluster/rig/cluster-fixture'
 import { keepLogFilesOnFailure } from '#test-cluster/rig/node-logs'
@@ -32,10 +35,11 @@ async function countShards(
     if (line.startsWith('Ctrl-C')) break
   }
   const client = new SchedulerClient({ endpoints: [`127.0.0.1:${port}`] })
-  const { shardCount } = await client.clusterStatus().finally(() => client.close())
+  const status = await client.call('GetClusterStatus', {}).finally(() => client.close())
+  assert.equal(status.clusterVersion, version)
   dev.kill()
   assert.deepEqual(await ended, [0, null])
-  return shardCount
+  return status.shards.length
 }
 
 test('a single node gets sixteen shards, and stays as it is at its next start', async (t) => {
@@ -65,4 +69,15 @@ test('a directory with one shard opens, and a demo whose tasks it refuses ends',
   assert.match(stderr, /^the demo did not start: /m)
   assert.doesNotMatch(stderr, /: info: /)
   assert.equal(status, 1)
+})
+
+test('the data of an earlier release is migrated and finalized', async (t) => {
+  const released = await orSkip(t, unpackReleased(lastBeforeLevel16))
+  if (released === undefined) return
+  const port = await claimPorts(t)
+  const of = () => ({ program: () => released })
+  const earlier = await clusterFor(t, { nodes: 1, shards: 2, basePort: port, name: 'dev', of })
+  await earlier.start()
+  await earlier.killAll()
+  assert.equal(await countShards(t, port, earlier.directory), 2)
 })
