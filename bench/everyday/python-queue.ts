@@ -6,8 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { findInstalled } from '../../test-cluster/rig/servers/installed.ts'
-import { MissingTool } from '../../test-cluster/rig/servers/missing-tool.ts'
+import { installed } from '../../test-cluster/rig/servers/installed.ts'
 import { pythonPackages } from '../peers/peer-packages.ts'
 import type { JobQueue } from './job-queue.ts'
 
@@ -29,7 +28,7 @@ export async function openPythonQueue(
   urls: readonly string[],
   name: string,
 ): Promise<JobQueue> {
-  if (findInstalled('python3') === undefined) throw new MissingTool('python3', 'it is not on PATH')
+  await installed('python3', { versionMin: '3.15' })
   const { path, workerArguments } = libraries[library]
   const folder = mkdtempSync(join(tmpdir(), 'schedd-bench-python-'))
   const runsFile = join(folder, 'runs')

@@ -21,8 +21,8 @@ export const nodePath = (t: TestContext): Path => libraryPath(t, 'Node', typescr
 
 /** Returns undefined if Python is missing. The test is then skipped and has to return. */
 export async function pythonPaths(t: TestContext): Promise<Path[] | undefined> {
-  const blocking = await findPythonDriver(t, 'oldest', 'blocking')
-  const asyncio = await findPythonDriver(t, 'recent', 'asyncio')
+  const blocking = await findPythonDriver(t, 'blocking')
+  const asyncio = await findPythonDriver(t, 'asyncio')
   if (blocking === undefined || asyncio === undefined) return undefined
   return [libraryPath(t, 'blocking', blocking), libraryPath(t, 'asyncio', asyncio)]
 }

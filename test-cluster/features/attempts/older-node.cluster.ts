@@ -61,7 +61,7 @@ test("today's workers on a 0.5.0 node", async (t) => {
 })
 
 test("Python's jobs and chains work on a node that does not store jobs", async (t) => {
-  const python = await pythonFor(t, 'oldest')
+  const python = await pythonFor(t)
   const released =
     python === undefined ? undefined : await orSkip(t, unpackReleased(findRelease('0.6.0')))
   if (python === undefined || released === undefined) return

@@ -6,7 +6,6 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type TestContext, test } from 'node:test'
@@ -15,13 +14,11 @@ import { createPrng } from '#base/prng'
 import type { ProcessCluster } from '#cli/local-cluster'
 import type { SchedulerClient } from '#sdk'
 import { listSeeds } from '#seeds'
-import { goModule, isChosen } from '#test-cluster/interfaces/clients/drivers'
-import { buildCache, createScratchFolder } from '#test-cluster/interfaces/clients/programs'
+import { isChosen, writeGoWorkspace } from '#test-cluster/interfaces/clients/drivers'
+import { buildCache } from '#test-cluster/interfaces/clients/programs'
 import type { DriverOptions } from '#test-cluster/interfaces/conformance/driver-process'
 import { clientFor, clusterFor, eventually } from '#test-cluster/rig/cluster-fixture'
-import { debianPackages } from '#test-cluster/rig/servers/debian-packages'
-import { goFor, goVersion } from '#test-cluster/rig/servers/go'
-import { orSkip } from '#test-cluster/rig/servers/missing-tool'
+import { goFor } from '#test-cluster/rig/servers/go'
 import { pythonEnv, pythonFor } from '#test-cluster/rig/servers/python'
 import { withFolderLock } from '#test-cluster/rig/servers/tool-cache'
 import { LateAnswers } from './late-answers.ts'
@@ -43,7 +40,7 @@ const [longLeaseSeconds, shortLeaseSeconds, stallMs] = [120, 5, 8_000]
 type Prepare = (t: TestContext) => Promise<DriverOptions | undefined>
 
 const preparePython: Prepare = async (t) => {
-  const command = await pythonFor(t, 'recent')
+  const command = await pythonFor(t)
   const args = [join(import.meta.dirname, 'program_worker.py')]
   return command === undefined ? undefined : { command, args, env: pythonEnv }
 }
@@ -58,18 +55,12 @@ const clients: Readonly<Record<string, Prepare>> = {
   'python-asyncio': preparePython,
   async go(t) {
     const go = await goFor(t)
-    const packages = go && (await orSkip(t, debianPackages(['golang-golang-x-sync-dev'])))
-    if (go === undefined || packages === undefined) return undefined
-    const sources = join(packages.root, 'usr/share/gocode/src/golang.org/x/sync')
-    const [GOWORK, module] = [
-      join(createScratchFolder(), 'go.work'),
-      join(import.meta.dirname, 'go'),
-    ]
-    const modules = `use ${goModule}\nuse ${module}\nreplace golang.org/x/sync => ${sources}`
-    writeFileSync(GOWORK, `go ${goVersion}\n${modules}\n`)
+    const module = join(import.meta.dirname, 'go')
+    const workspace = go && (await writeGoWorkspace(t, module))
+    if (go === undefined || workspace === undefined) return undefined
     const command = join(buildCache, 'go-step-worker')
     await withFolderLock(module, async () => {
-      await go.run(`go build -o '${command}' .`, module, { GOWORK })
+      await go.run(`go build -o '${command}' .`, module, workspace)
     })
     return { command, env: { GORACE: `${go.env['GORACE']} halt_on_error=1` } }
   },

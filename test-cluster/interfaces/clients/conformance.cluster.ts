@@ -15,11 +15,10 @@ import { cases, runConformance } from '../conformance/suite.ts'
 import { faults } from '../conformance/wrong-clients.ts'
 import { buildGoDriver, findPythonDriver, isChosen, typescriptDriver } from './drivers.ts'
 
-// Python's blocking worker wraps the asyncio worker, which is therefore tested on both versions.
 const clients: Readonly<Record<string, (t: TestContext) => Promise<DriverOptions | undefined>>> = {
   typescript: () => Promise.resolve(typescriptDriver),
-  'python (blocking)': (t) => findPythonDriver(t, 'oldest', 'blocking'),
-  'python (asyncio)': (t) => findPythonDriver(t, 'recent', 'asyncio'),
+  'python (blocking)': (t) => findPythonDriver(t, 'blocking'),
+  'python (asyncio)': (t) => findPythonDriver(t, 'asyncio'),
   go: buildGoDriver,
 }
 

@@ -7,8 +7,7 @@ import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { DriverOptions } from '../conformance/driver-process.ts'
-import { debianPackages } from '#test-cluster/rig/servers/debian-packages'
-import { goFor, goVersion } from '#test-cluster/rig/servers/go'
+import { fetchGoModules, goFor, goVersion } from '#test-cluster/rig/servers/go'
 import { orSkip } from '#test-cluster/rig/servers/missing-tool'
 import { pythonClient, pythonEnv, pythonFor } from '#test-cluster/rig/servers/python'
 import { withFolderLock } from '#test-cluster/rig/servers/tool-cache'
@@ -27,10 +26,9 @@ export const typescriptDriver: DriverOptions = {
 
 export async function findPythonDriver(
   t: TestContext,
-  version: 'oldest' | 'recent',
   client: 'blocking' | 'asyncio' = 'blocking',
 ): Promise<DriverOptions | undefined> {
-  const command = await pythonFor(t, version)
+  const command = await pythonFor(t)
   if (command === undefined) return undefined
   const PYTHONPATH = [pythonEnv.PYTHONPATH, join(pythonClient, 'tests')].join(delimiter)
   const env = { ...pythonEnv, PYTHONPATH }
@@ -47,27 +45,32 @@ export async function buildGoDriver(
   { withPostgres = false } = {},
 ): Promise<DriverOptions | undefined> {
   const go = await goFor(t)
-  const GOWORK = go && (withPostgres ? await writePostgresWorkspace(t) : 'off')
-  if (go === undefined || GOWORK === undefined) return undefined
+  const workspace = go && (withPostgres ? await writePostgresWorkspace(t) : {})
+  if (go === undefined || workspace === undefined) return undefined
   const command = join(buildCache, withPostgres ? 'go-driver-postgres' : 'go-driver')
   // A build of the package ignores link_postgres.go, and a build of the listed files includes it.
   const sources = withPostgres ? './internal/driver/*.go' : './internal/driver'
   // Go leaves a program alone that is up to date. Without the lock, test files that start together
   // would write the same program at once.
   await withFolderLock(goModule, async () => {
-    await go.run(`go build -o '${command}' ${sources}`, goModule, { GOWORK })
+    await go.run(`go build -o '${command}' ${sources}`, goModule, workspace)
   })
   // A data race ends the driver, which fails the test.
   return { command, env: { ...go.env, GORACE: `${go.env['GORACE']} halt_on_error=1` } }
 }
 
-/** Returns the path of a Go workspace that adds lib/pq, which the client must not depend on. */
-export async function writePostgresWorkspace(t: TestContext): Promise<string | undefined> {
-  const packages = await orSkip(t, debianPackages(['golang-github-lib-pq-dev']))
-  if (packages === undefined) return undefined
-  const sources = join(packages.root, 'usr/share/gocode/src/github.com/lib/pq')
-  const path = join(createScratchFolder(), 'go.work')
-  const modules = `use ${goModule}\nuse ${join(goModule, 'internal/pgtest')}`
-  writeFileSync(path, `go ${goVersion}\n${modules}\nreplace github.com/lib/pq => ${sources}\n`)
-  return path
+/** Returns the variables of a Go workspace that adds lib/pq, which the client must not depend on. */
+export const writePostgresWorkspace = (t: TestContext): Promise<NodeJS.ProcessEnv | undefined> =>
+  writeGoWorkspace(t, join(goModule, 'internal/pgtest'))
+
+/** Returns the variables of a Go workspace with the client, a test's module and what that requires. */
+export async function writeGoWorkspace(
+  t: TestContext,
+  module: string,
+): Promise<NodeJS.ProcessEnv | undefined> {
+  const GOMODCACHE = await orSkip(t, fetchGoModules(module))
+  if (GOMODCACHE === undefined) return undefined
+  const GOWORK = join(createScratchFolder(), 'go.work')
+  writeFileSync(GOWORK, `go ${goVersion}\nuse ${goModule}\nuse ${module}\n`)
+  return { GOWORK, GOMODCACHE }
 }

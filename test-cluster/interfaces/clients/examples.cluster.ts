@@ -107,7 +107,7 @@ test('the TypeScript worker answers its producer, and finishes its task after SI
 })
 
 test('the Python examples outlast the node that they talk to', async (t) => {
-  const python = await pythonFor(t, 'recent')
+  const python = await pythonFor(t)
   const postgres = python === undefined ? undefined : await serverFor(t, startPostgres)
   if (python === undefined || postgres === undefined) return
   const { cluster, client } = await joinCluster(t, options)

@@ -1,7 +1,7 @@
 // Runs the Go client's own tests, with the node, the test kit and the database that they need.
 
 import assert from 'node:assert/strict'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import {
@@ -55,22 +55,14 @@ test('go test passes, against a node with mutual TLS and API keys', async (t) =>
   assertAllRan(output)
 })
 
-test('with the oldest supported Go, go vet and the tests that need no node pass', async (t) => {
-  const go = await goFor(t, 'oldest')
-  if (go === undefined) return
-  const [, supported] = /^go (.*)/m.exec(readFileSync(join(goModule, 'go.mod'), 'utf8')) ?? []
-  assert.ok((await go.run('go version', goModule)).includes(` go${supported}.`))
-  const output = await go.run(`go vet ./...; ${goTest}`, goModule, { SEED: String(firstSeed) })
-  assert.match(output, /--- PASS/)
-})
-
 test('the PostgreSQL store works with a real server and driver', async (t) => {
   const go = await goFor(t)
-  const GOWORK = go && (await writePostgresWorkspace(t))
-  if (go === undefined || GOWORK === undefined) return
+  const workspace = go && (await writePostgresWorkspace(t))
+  if (go === undefined || workspace === undefined) return
   const server = await serverFor(t, startPostgres)
   if (server === undefined) return
   const folder = join(goModule, 'internal/pgtest')
   const SCHEDD_TEST_POSTGRES = `postgres://postgres@127.0.0.1:${server.port}/?sslmode=disable`
-  assertAllRan(await go.run(goTest, folder, { GOWORK, SCHEDD_TEST_POSTGRES, SCHEDD_TESTING_BIN }))
+  const env = { ...workspace, SCHEDD_TEST_POSTGRES, SCHEDD_TESTING_BIN }
+  assertAllRan(await go.run(goTest, folder, env))
 })

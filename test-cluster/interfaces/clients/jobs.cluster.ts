@@ -21,7 +21,7 @@ const languages: Readonly<Record<string, Prepare>> = {
     const driver = await buildGoDriver(t)
     return driver && { ...driver, isTyped: true }
   },
-  python: (t) => findPythonDriver(t, 'recent'),
+  python: (t) => findPythonDriver(t),
 }
 
 test('the job layers pass the conformance suite', async (t) => {

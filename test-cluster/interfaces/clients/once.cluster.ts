@@ -77,8 +77,8 @@ const expected: readonly TaskInput[] = [
 ]
 
 test('outboxes and deduplication with PostgreSQL', { concurrency: true }, async (t) => {
-  const blocking = await findPythonDriver(t, 'recent', 'blocking')
-  const asyncio = await findPythonDriver(t, 'recent', 'asyncio')
+  const blocking = await findPythonDriver(t, 'blocking')
+  const asyncio = await findPythonDriver(t, 'asyncio')
   const go = await buildGoDriver(t, { withPostgres: true })
   const postgres = await serverFor(t, startPostgres)
   if (!blocking || !asyncio || !go || !postgres) return

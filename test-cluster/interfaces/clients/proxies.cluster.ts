@@ -34,7 +34,7 @@ const timeoutNames = {
 
 test('clients that can reach only a proxy', async (t) => {
   const node = await startHiddenNode(t)
-  const drivers = { python: await findPythonDriver(t, 'oldest'), go: await buildGoDriver(t) }
+  const drivers = { python: await findPythonDriver(t), go: await buildGoDriver(t) }
   for (const name of ['nginx', 'haproxy'] as const) {
     await t.test(name, async (sub) => {
       const [grpc = 0, admin = 0, closed = 0] = await freePorts(3)

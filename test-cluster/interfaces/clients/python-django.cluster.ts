@@ -36,7 +36,7 @@ async function installWheel(recent: string): Promise<string> {
 }
 
 test('a Django project with PostgreSQL', async (t) => {
-  const recent = await pythonFor(t, 'recent')
+  const recent = await pythonFor(t)
   const postgres = recent === undefined ? undefined : await serverFor(t, startPostgres)
   if (recent === undefined || postgres === undefined) return
   const cluster = await clusterFor(t, { nodes: 1 })

@@ -16,30 +16,17 @@ const scratch = createPythonPlace()
 const env = { ...scratch.env, ...pythonEnv }
 
 for (const file of globSync('clock_*.py', { cwd: tests })) {
-  test(`${file} passes with the oldest Python`, async (t) => {
-    const python = await pythonFor(t, 'oldest')
+  test(`${file} passes`, async (t) => {
+    const python = await pythonFor(t)
     if (python === undefined) return
-    const ending = file === 'clock_processes.py' ? /\nOK \(skipped=1\)\n/ : /\nOK\n/
-    assert.match(await run([python, '-m', 'unittest', file], { cwd: tests, env }), ending)
+    assert.match(await run([python, '-m', 'unittest', file], { cwd: tests, env }), /\nOK\n/)
   })
 }
 
-test('job processes also work with a recent Python, and with Django', async (t) => {
-  const python = await pythonFor(t, 'recent')
-  if (python === undefined) return
-  const command = [python, '-m', 'unittest', 'clock_processes', '-k', 'crash', '-k', 'django']
-  assert.match(await run(command, { cwd: tests, env }), /\nRan 2 tests.*\s+OK\n/)
-})
-
 test(`arguments arrive equal or are refused, and no result fails its job (seed ${firstSeed})`, async (t) => {
-  const python = await pythonFor(t, 'recent')
+  const python = await pythonFor(t)
   if (python === undefined) return
-  // The interpreter looks for time zones where it was unpacked, before it moved into the cache.
-  const own = {
-    SEED: String(firstSeed),
-    EXAMPLES: process.env['EXAMPLES'] ?? '120',
-    PYTHONTZPATH: join(python, '../../share/zoneinfo'),
-  }
+  const own = { SEED: String(firstSeed), EXAMPLES: process.env['EXAMPLES'] ?? '120' }
   await run([python, ...pytest, join(tests, 'properties.py')], {
     ...scratch,
     env: { ...env, ...own },
@@ -47,7 +34,7 @@ test(`arguments arrive equal or are refused, and no result fails its job (seed $
 })
 
 test('the fixture shares a server, fails with its jobs, and works under freezegun', async (t) => {
-  const python = await pythonFor(t, 'recent')
+  const python = await pythonFor(t)
   if (python === undefined) return
   // These cases start pytest five times, and need none of the installed plugins.
   const place = { ...scratch, env: { ...env, PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1' } }

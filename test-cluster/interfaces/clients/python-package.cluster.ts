@@ -28,12 +28,12 @@ const run = (
 const offline = ['--isolated', '--no-index', '--no-cache-dir', '--disable-pip-version-check']
 
 /** A folder from which pip can take the build backend, as it would from an index. */
-async function backendFolder(recent: string): Promise<string> {
-  const [info = ''] = globSync(join(recent, '../../lib/*/site-packages/flit_core-*.dist-info'))
+async function backendFolder(python: string): Promise<string> {
+  const [info = ''] = globSync(join(python, '../../lib/*/site-packages/flit_core-*.dist-info'))
   const folder = join(scratch, 'backend')
   mkdirSync(folder)
   const wheel = join(folder, basename(info).replace('.dist-info', '-py3-none-any.whl'))
-  await run([recent, '-m', 'zipfile', '-c', wheel, info, join(dirname(info), 'flit_core')])
+  await run([python, '-m', 'zipfile', '-c', wheel, info, join(dirname(info), 'flit_core')])
   return folder
 }
 
@@ -70,7 +70,7 @@ async function runTests(python: string, env: NodeJS.ProcessEnv): Promise<string>
 
 describe('the Python package', () => {
   test('is the same wheel from `npm run package` as from flit', async (t) => {
-    const python = await pythonFor(t, 'recent')
+    const python = await pythonFor(t, 'python')
     if (python === undefined) return
     const [ours, flits] = [join(scratch, 'ours'), join(scratch, 'flits')]
     packClientWheel(ours)
@@ -93,21 +93,21 @@ describe('the Python package', () => {
   })
 
   test('installs from a wheel and from a git URL, and passes its tests', async (t) => {
-    const [oldest, recent] = await Promise.all([pythonFor(t, 'oldest'), pythonFor(t, 'recent')])
-    if (oldest === undefined || recent === undefined) return
+    const python = await pythonFor(t)
+    if (python === undefined) return
     const postgres = await serverFor(t, startPostgres)
     if (postgres === undefined) return
-    const backend = ['--find-links', await backendFolder(recent)]
+    const backend = ['--find-links', await backendFolder(python)]
     packClientWheel(scratch)
     const wheel = join(scratch, `schedd_client-${version}-py3-none-any.whl`)
     assert.ok(existsSync(wheel), `set ${version} in clients/python/src/schedd/_version.py`)
-    const installed = await install(oldest, [wheel])
-    await install(recent, [...backend, await gitUrl()])
+    const installed = await install(python, [wheel])
+    await install(python, [...backend, await gitUrl()])
 
     const node = await startGuardedNode(t, scratch)
     const DATABASE_URL = `postgresql://postgres@127.0.0.1:${postgres.port}`
     const alone = await runTests(installed, node)
-    const withAll = await runTests(recent, { ...node, ...pythonEnv, DATABASE_URL })
+    const withAll = await runTests(python, { ...node, ...pythonEnv, DATABASE_URL })
     // The first run skips the tests of optional libraries. The second must skip nothing.
     assert.match(alone, /SqliteTest[^]*\nOK\b/)
     assert.match(withAll, /DjangoTest[^]*PostgresTest[^]*\nOK\n/)

@@ -14,7 +14,7 @@ import { run } from './programs.ts'
 const place = { cwd: pythonClient, env: pythonEnv }
 
 test('ruff finds nothing, and the generated Python files are current', async (t) => {
-  const python = await pythonFor(t, 'recent')
+  const python = await pythonFor(t)
   if (python === undefined) return
   await run([python, 'generate.py', '--check'], place)
   const ruff = join(dirname(python), 'ruff')
@@ -24,14 +24,14 @@ test('ruff finds nothing, and the generated Python files are current', async (t)
 })
 
 test('mypy accepts the client, and refuses wrong arguments and results of jobs', async (t) => {
-  const python = await pythonFor(t, 'recent')
+  const python = await pythonFor(t)
   if (python !== undefined) await run([python, '-m', 'mypy', '--cache-dir', '/dev/null'], place)
 })
 
 test('pyright refuses wrong arguments and results of jobs', async (t) => {
-  const python = await pythonFor(t, 'recent')
+  const python = await pythonFor(t)
   // The package's dependencies only serve to download another Node.js.
-  const tool = await orSkip(t, pypiPackages('pyright', ['--no-deps', 'pyright==1.1.414']))
+  const tool = await orSkip(t, pypiPackages('pyright', ['--no-deps', 'pyright==1.1.415']))
   if (python === undefined || tool === undefined) return
   const pyright = join(tool.env['PYTHONPATH'] ?? '', 'pyright/dist/index.js')
   const command = [process.execPath, pyright, '--pythonpath', python, 'tests/job_types.py']
@@ -40,11 +40,11 @@ test('pyright refuses wrong arguments and results of jobs', async (t) => {
 
 test('gofmt and go vet find nothing, and the client uses only the standard library', async (t) => {
   const go = await goFor(t)
-  const GOWORK = go && (await writePostgresWorkspace(t))
-  if (go === undefined || GOWORK === undefined) return
+  const workspace = go && (await writePostgresWorkspace(t))
+  if (go === undefined || workspace === undefined) return
   assert.equal(await go.run('git ls-files ":/*.go" | xargs gofmt -s -l', goModule), '')
   assert.equal(await go.run('go list -m all', goModule), 'schedd.invalid/schedd.git/clients/go\n')
   const programs = ['operations/soak/worker.go', 'interfaces/worker-processes/program.go']
   const vets = programs.map((path) => `go vet ../../test-cluster/${path}`)
-  await go.run(['go vet ./... ./internal/pgtest', ...vets].join('; '), goModule, { GOWORK })
+  await go.run(['go vet ./... ./internal/pgtest', ...vets].join('; '), goModule, workspace)
 })

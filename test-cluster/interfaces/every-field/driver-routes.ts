@@ -8,7 +8,7 @@ import { type Route, createSequentialRunner } from './route.ts'
 import { namespace } from './samples.ts'
 
 export async function pythonRoute(t: TestContext, admin: string): Promise<Route | undefined> {
-  const driver = await findPythonDriver(t, 'oldest')
+  const driver = await findPythonDriver(t)
   // The client writes a 64-bit integer as a number, which the API also accepts.
   const shown = mapValues((_name, value) =>
     typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value,

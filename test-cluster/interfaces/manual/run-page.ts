@@ -3,7 +3,7 @@
 // page-main.ts inside the namespaces.
 
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, symlinkSync } from 'node:fs'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { compileCache } from '../../../cli/testing/compile-cache.ts'
@@ -42,10 +42,11 @@ export async function runPages(
   if ((await orSkip(t, ipProgram())) === undefined) return undefined
   if (needs.includes('redis') && (await orSkip(t, redisProgram())) === undefined) return undefined
   if (needs.includes('python')) {
-    const python = await pythonFor(t, 'recent')
+    const python = await pythonFor(t)
     if (python === undefined) return undefined
-    // Link only the interpreter, because the other programs in its folder would hide the system's.
-    symlinkSync(python, join(folder, 'python3'))
+    // The other programs in the interpreter's folder would hide the system's. A link would not do,
+    // because Python finds its virtual environment by the path through which it was started.
+    writeFileSync(join(folder, 'python3'), `#!/bin/sh\nexec '${python}' "$@"\n`, { mode: 0o755 })
     env['PATH'] = `${folder}:${PATH}`
   }
   if (needs.includes('postgres')) {

@@ -31,7 +31,7 @@ export const programs: Readonly<Record<string, (t: TestContext) => Promise<Progr
     }),
 
     async python(t) {
-      const python = await pythonFor(t, 'oldest')
+      const python = await pythonFor(t)
       if (python === undefined) return undefined
       return {
         command: [python, '-m', 'schedd', 'worker', 'program'],

@@ -214,7 +214,7 @@ async function testClockMoves(t: TestContext, bin: string, machine: Machine): Pr
 }
 
 async function pipInstalls(t: TestContext, machine: Machine): Promise<void> {
-  const python = await pythonFor(t, 'oldest')
+  const python = await pythonFor(t)
   if (python === undefined) return
   const bin = join(machine.root, 'venv/bin')
   await run(python, ['-m', 'venv', '--without-pip', dirname(bin)])

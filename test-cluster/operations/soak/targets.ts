@@ -39,7 +39,7 @@ export async function startWorkers(
   cluster: ProcessCluster,
   traffic: Traffic,
 ): Promise<boolean> {
-  const [python, go] = [await pythonFor(t, 'oldest'), await goFor(t)]
+  const [python, go] = [await pythonFor(t), await goFor(t)]
   if (python === undefined || go === undefined) return false
   const here = (path: string): string => join(import.meta.dirname, path)
   const goWorker = join(cluster.directory, 'worker')

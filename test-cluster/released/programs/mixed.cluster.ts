@@ -27,7 +27,7 @@ interface Program {
 
 /** Skips the test and returns undefined if a tool is missing. */
 async function buildPrograms(t: TestContext): Promise<Program[] | undefined> {
-  const [go, python] = [await goFor(t), await pythonFor(t, 'recent')]
+  const [go, python] = [await goFor(t), await pythonFor(t)]
   if (go === undefined || python === undefined) return undefined
   const folder = mkdtempSync(join(tmpdir(), 'schedd-mixed-'))
   t.after(() => rmSync(folder, { recursive: true, force: true }))

@@ -37,7 +37,7 @@ function buildSuite(name: string, python: string, args: readonly string[]): Suit
 const joinCluster = shareCluster({ nodes: 1 })
 
 test(`the Python programs of ${lastRelease.version} still work`, async (t) => {
-  const python = await pythonFor(t, 'recent')
+  const python = await pythonFor(t)
   const copy = python && (await projectFor(t, [examples, tests]))
   if (!python || !copy) return
   const { cwd } = copy

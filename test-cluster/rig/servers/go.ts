@@ -1,8 +1,8 @@
-// Provides the latest Go toolchain, and the oldest one that the Go client supports. Their
-// environment forbids downloads. The latest has the race detector if a C compiler is available.
+// Provides the Go toolchain, in an environment that forbids downloads. It has the race detector if a
+// C compiler is available.
 
 import { execFile, spawnSync } from 'node:child_process'
-import { globSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { promisify } from 'node:util'
@@ -11,7 +11,7 @@ import { findInstalled } from './installed.ts'
 import { MissingTool, orSkip } from './missing-tool.ts'
 import { fetchIntoCache, withFolderLock } from './tool-cache.ts'
 
-/** The language version of the latest toolchain, for the `go` line of a workspace or module. */
+/** The language version, for the `go` line of a workspace or module. */
 export const goVersion = '1.27'
 const fetchedRelease = `go${goVersion}.5`
 const fetchTimeoutMs = 300_000
@@ -31,18 +31,18 @@ export interface Go {
   run(script: string, cwd: string, env?: NodeJS.ProcessEnv): Promise<string>
 }
 
-/** Returns the GOROOT of the latest Go, installed or fetched. Rejects with {@link MissingTool}. */
+/** Returns the GOROOT of Go, installed or fetched. Rejects with {@link MissingTool}. */
 export async function findLatestGo(): Promise<string> {
   const own = findInstalled('go', { versionMin: goVersion, versionArgs: ['version'] })
   if (own !== undefined) return (await promisify(execFile)(own, ['env', 'GOROOT'])).stdout.trim()
   // conda-forge gets a new Go months late, but an older Go can download it as a module.
-  const oldest = await fetchOldestGo()
+  const bootstrap = join(await condaPackages('go', ['go-nocgo']), '../go')
   const folder = await fetchIntoCache({
     tool: 'go',
     key: [fetchedRelease, process.arch],
     fetch: async (GOMODCACHE) => {
-      const own = { GOROOT: oldest, GOTOOLCHAIN: fetchedRelease, GOFLAGS: '-modcacherw' }
-      await promisify(execFile)(join(oldest, 'bin/go'), ['version'], {
+      const own = { GOROOT: bootstrap, GOTOOLCHAIN: fetchedRelease, GOFLAGS: '-modcacherw' }
+      await promisify(execFile)(join(bootstrap, 'bin/go'), ['version'], {
         env: { ...process.env, ...own, GOMODCACHE },
         timeout: fetchTimeoutMs,
       })
@@ -53,8 +53,25 @@ export async function findLatestGo(): Promise<string> {
   return root
 }
 
-async function fetchOldestGo(): Promise<string> {
-  return join(await condaPackages('go', ['go-nocgo=1.24']), '../go')
+/**
+ * Downloads what the module in this folder requires, and returns the GOMODCACHE for its builds.
+ * Rejects with {@link MissingTool}.
+ */
+export async function fetchGoModules(cwd: string): Promise<string> {
+  const GOROOT = await findLatestGo()
+  return await fetchIntoCache({
+    tool: 'go-modules',
+    key: [readFileSync(join(cwd, 'go.sum'), 'utf8')],
+    fetch: async (GOMODCACHE) => {
+      const own = { GOROOT, GOTOOLCHAIN: 'local', GOWORK: 'off', GOFLAGS: '-modcacherw' }
+      await promisify(execFile)(join(GOROOT, 'bin/go'), ['mod', 'download'], {
+        cwd,
+        env: { ...process.env, ...own, GOMODCACHE },
+        timeout: fetchTimeoutMs,
+      })
+    },
+    checkFetcher: () => {},
+  })
 }
 
 /** The race detector needs a C compiler and the C library's headers. */
@@ -66,14 +83,10 @@ async function canDetectRaces(t: TestContext): Promise<boolean> {
 }
 
 /** Skips the test and returns undefined if Go is not available. */
-export async function goFor(
-  t: TestContext,
-  which: 'oldest' | 'latest' = 'latest',
-): Promise<Go | undefined> {
-  const root = await orSkip(t, which === 'oldest' ? fetchOldestGo() : findLatestGo())
+export async function goFor(t: TestContext): Promise<Go | undefined> {
+  const root = await orSkip(t, findLatestGo())
   if (root === undefined) return undefined
-  // The detector makes compiling much slower, and one toolchain is enough to find a race.
-  const detectsRaces = which === 'latest' && (await canDetectRaces(t))
+  const detectsRaces = await canDetectRaces(t)
   const env = {
     ...process.env,
     PATH: `${join(root, 'bin')}:${process.env['PATH']}`,

@@ -1,17 +1,15 @@
-// Installs test tools from PyPI into the tool cache, for a Python from conda-forge.
+// Installs test tools from PyPI into the tool cache.
 
-import { join } from 'node:path'
-import { condaPackages } from './conda-packages.ts'
 import type { Program } from './debian-packages.ts'
-import { bytecodeEnv, pipInstall, recentInterpreter } from './python.ts'
+import { bytecodeEnv, findPython, pipInstall } from './python.ts'
 import { fetchIntoCache } from './tool-cache.ts'
 
 /** Returns a Python that can import these packages. Rejects with `MissingTool`. */
 export async function pypiPackages(tool: string, specs: readonly string[]): Promise<Program> {
-  const path = join(await condaPackages('python', recentInterpreter), 'python3')
+  const path = await findPython()
   const packages = await fetchIntoCache({
     tool,
-    key: ['pypi', process.arch, ...recentInterpreter, ...specs],
+    key: ['pypi', process.arch, path, ...specs],
     fetch: (folder) => pipInstall(path, ['--target', folder, ...specs]),
     checkFetcher: () => {},
   })

@@ -1,27 +1,28 @@
-// Provides the Python environments for testing clients/python: the oldest supported version, and a
-// recent one with the tools and frameworks.
+// Provides Python for the tests, and an environment with the tools and frameworks that the tests of
+// clients/python need.
 
 import { execFile } from 'node:child_process'
-import { cp } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import { compileCache } from '../../../cli/testing/compile-cache.ts'
 import { condaPackages } from './conda-packages.ts'
+import { findInstalled } from './installed.ts'
 import { orSkip } from './missing-tool.ts'
 import { fetchIntoCache } from './tool-cache.ts'
 
 export const pythonClient = join(import.meta.dirname, '../../../clients/python')
 
-const oldestPackages = ['python=3.9', 'pip', 'cryptography']
-export const recentInterpreter: readonly string[] = ['python=3.15', 'pip']
+const pythonVersion = '3.15'
 /** These come from PyPI, which has builds for a new Python long before conda-forge does. */
-const recentLibraries = [
+const libraries = [
   ...['flit-core==4.2.0', 'mypy==2.5.0', 'ruff==0.17.9'],
-  ...['fastapi==0.171.0', 'uvicorn==0.59.1', 'django==6.1.4', 'asgiref==3.14.1'],
+  ...['fastapi==0.172.0', 'uvicorn==0.59.1', 'django==6.1.4', 'asgiref==3.14.1'],
   ...['psycopg[binary]==3.3.11', 'psycopg-pool==3.3.4', 'cryptography==51.0.1'],
   ...['opentelemetry-sdk==1.46.2', 'pytest==9.2.0', 'pytest-django==4.14.0'],
-  ...['hypothesis==6.179.0', 'freezegun==1.5.5', 'jsonschema==4.26.0'],
+  ...['hypothesis==6.187.2', 'freezegun==1.5.5', 'jsonschema==4.26.0'],
+  // conda-forge's Python looks for time zones where it was unpacked, not where the cache keeps it.
+  'tzdata==2026.6',
 ]
 const installTimeoutMs = 300_000
 
@@ -34,17 +35,24 @@ export const bytecodeEnv = {
 /** Makes Python import the client from its sources. */
 export const pythonEnv = { ...bytecodeEnv, PYTHONPATH: join(pythonClient, 'src') }
 
+/** Returns the Python on PATH if it is new enough, or else conda-forge's. Rejects with `MissingTool`. */
+export async function findPython(): Promise<string> {
+  const own = findInstalled('python3', { versionMin: pythonVersion })
+  if (own === undefined) {
+    return join(await condaPackages('python', [`python=${pythonVersion}`, 'pip']), 'python3')
+  }
+  // A shim, such as pyenv's, would choose another version in a test's folder or environment.
+  const print = 'import os, sys; print(os.path.realpath(sys.executable))'
+  return (await promisify(execFile)(own, ['-c', print])).stdout.trim()
+}
+
 /**
- * Returns the interpreter's path, or skips the test and returns undefined. Run tools with `-m
- * name`, because their scripts break when the environment moves into the cache.
+ * Returns the interpreter of a virtual environment with the libraries, or skips the test and returns
+ * undefined. Run tools with `-m name`, because their scripts break when the environment moves into
+ * the cache.
  */
-export async function pythonFor(
-  t: Pick<TestContext, 'skip'>,
-  which: 'oldest' | 'recent',
-): Promise<string | undefined> {
-  const fetched = which === 'oldest' ? condaPackages('python', oldestPackages) : fetchRecent()
-  const programs = await orSkip(t, fetched)
-  return programs === undefined ? undefined : join(programs, 'python3')
+export async function pythonFor(t: Pick<TestContext, 'skip'>): Promise<string | undefined> {
+  return await orSkip(t, fetchEnvironment())
 }
 
 export async function pipInstall(python: string, args: readonly string[]): Promise<void> {
@@ -53,20 +61,16 @@ export async function pipInstall(python: string, args: readonly string[]): Promi
   await promisify(execFile)(python, [...install, ...args], { timeout: installTimeoutMs })
 }
 
-/**
- * Installs the libraries into a copy of the interpreter, and returns the folder with its programs.
- * A virtual environment would lose them when a test starts Python through a link in another folder.
- */
-async function fetchRecent(): Promise<string> {
-  const interpreter = dirname(await condaPackages('python', recentInterpreter))
+async function fetchEnvironment(): Promise<string> {
+  const python = await findPython()
   const prefix = await fetchIntoCache({
     tool: 'python-libraries',
-    key: ['pypi', process.arch, ...recentInterpreter, ...recentLibraries],
+    key: ['pypi', process.arch, python, ...libraries],
     fetch: async (folder) => {
-      await cp(interpreter, folder, { recursive: true, verbatimSymlinks: true })
-      await pipInstall(join(folder, 'bin/python3'), recentLibraries)
+      await promisify(execFile)(python, ['-m', 'venv', folder], { timeout: installTimeoutMs })
+      await pipInstall(join(folder, 'bin/python3'), libraries)
     },
     checkFetcher: () => {},
   })
-  return join(prefix, 'bin')
+  return join(prefix, 'bin/python3')
 }

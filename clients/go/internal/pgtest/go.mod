@@ -4,7 +4,7 @@ module schedd.invalid/schedd.git/clients/go/internal/pgtest
 go 1.27
 
 require (
-	github.com/lib/pq v1.10.7
+	github.com/lib/pq v1.12.3
 	schedd.invalid/schedd.git/clients/go v0.0.0
 )
 
