@@ -307,10 +307,10 @@ func logFailure(job *Job, err error) {
 	}
 	// Unlike err.Error(), Sprint survives an error that is a nil pointer.
 	fields = append(fields, "error", fmt.Sprint(err))
-	if panicked := (*panicError)(nil); errors.As(err, &panicked) {
+	if panicked, ok := errors.AsType[*panicError](err); ok {
 		fields = append(fields, "stack", string(panicked.stack))
 	}
-	if unreadable := (*unreadableError)(nil); errors.As(err, &unreadable) {
+	if _, ok := errors.AsType[*unreadableError](err); ok {
 		job.processLogger().Warn("schedd worker: a payload cannot be read, and is left to workers of other versions, if any", fields...)
 		return
 	}

@@ -160,7 +160,7 @@ func (d *declarer) start(ctx context.Context, waiting []*Worker) error {
 	}
 	err := retryThroughOutages(ctx, func() error {
 		err := declare()
-		if failure := (*Error)(nil); errors.As(err, &failure) && failure.TryAgain != TryAgainNo {
+		if failure, ok := errors.AsType[*Error](err); ok && failure.TryAgain != TryAgainNo {
 			for _, worker := range waiting {
 				worker.lastFailure.Store(failure)
 			}
@@ -205,7 +205,7 @@ func (d *declarer) declare(ctx context.Context) (*Declared, error) {
 		KnowsJobs         bool
 	}
 	err := d.client.call(ctx, r.on(d.application, ":declare"), &answer)
-	if refusal := (*Error)(nil); errors.As(err, &refusal) && refusal.lacksField("jobs") {
+	if refusal, ok := errors.AsType[*Error](err); ok && refusal.lacksField("jobs") {
 		delete(r.fields, "jobs") // Nodes before 0.7.0 refuse the field.
 		err = d.client.call(ctx, r, &answer)
 	}

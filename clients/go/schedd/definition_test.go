@@ -55,7 +55,6 @@ func TestWrongTypesDoNotCompile(t *testing.T) {
 	}
 	equal(t, compile("In", "string", "In", "string"), "command-line-arguments\n")
 	contains(t, compile("Other", "string", "In", "string"), "main.go:7:36: cannot use Other{}")
-	// Go 1.24 quotes the call between these two parts, and Go 1.27 says "1st function result".
 	wrongResult := compile("In", "int", "In", "string")
 	contains(t, wrongResult, "main.go:9:16: cannot use ")
 	contains(t, wrongResult, "(value of type string) as int value")

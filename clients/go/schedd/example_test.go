@@ -86,8 +86,7 @@ func ExampleError() {
 
 	task := schedd.Task{Target: schedd.ToWorker("remind"), Priority: 10}
 	_, err = client.Tasks.Create(context.Background(), task)
-	var failure *schedd.Error
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*schedd.Error](err); ok {
 		fmt.Println(failure.Code, failure.Violations[0].Field, failure.TryAgain)
 	}
 	// Output: INVALID_ARGUMENT task.priority no

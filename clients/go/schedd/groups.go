@@ -270,7 +270,7 @@ func (g Groups) add(ctx context.Context, to parent, part groupPart) (groupAnswer
 func (g Groups) write(ctx context.Context, r *request, part groupPart) (answer groupAnswer, err error) {
 	r.fields["children"] = part.children
 	err = g.client.call(ctx, r, &answer)
-	if refusal := (*Error)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Error](err); ok {
 		var at uint
 		found, _ := fmt.Sscanf(refusal.Message, "children[%d]", &at)
 		if refusal.Metadata["rule"] == "NO_PREDECESSOR" && found == 1 && at < uint(len(part.children)) {

@@ -153,25 +153,27 @@ func buildReport(result any, err error) report {
 	if errors.Is(err, ErrSuspended) {
 		return report{":snooze", object{"snoozed": object{"awaitsSteps": true}}}
 	}
-	if snooze := (*snoozeError)(nil); errors.As(err, &snooze) {
+	if snooze, ok := errors.AsType[*snoozeError](err); ok {
 		return buildSnoozeReport(snooze.delay)
 	}
 	// Unlike err.Error(), Sprint survives an error that is a nil pointer.
 	failed := object{"message": truncate(fmt.Sprint(err), messageBytesMax)}
-	if permanent := (*permanentError)(nil); errors.As(err, &permanent) {
+	if _, ok := errors.AsType[*permanentError](err); ok {
 		failed["permanent"] = true
 	}
-	if unreadable := (*unreadableError)(nil); errors.As(err, &unreadable) {
+	if _, ok := errors.AsType[*unreadableError](err); ok {
 		failed["unreadable"] = true
 	}
-	if later := (*retryAfterError)(nil); errors.As(err, &later) {
+	if later, ok := errors.AsType[*retryAfterError](err); ok {
 		failed["retryAfter"] = max(later.delay, 0)
 	}
-	if panicked := (*panicError)(nil); errors.As(err, &panicked) {
+	if panicked, ok := errors.AsType[*panicError](err); ok {
 		failed["stack"] = truncate(string(panicked.stack), stackBytesMax)
 	}
-	if step, panicked := (*StepFailed)(nil), (*panicError)(nil); errors.As(err, &step) && errors.As(step.Cause, &panicked) {
-		failed["stack"] = truncate(string(panicked.stack), stackBytesMax)
+	if step, ok := errors.AsType[*StepFailed](err); ok {
+		if panicked, ok := errors.AsType[*panicError](step.Cause); ok {
+			failed["stack"] = truncate(string(panicked.stack), stackBytesMax)
+		}
 	}
 	if typed := interface{ ErrorType() string }(nil); errors.As(err, &typed) {
 		failed["errorType"] = typed.ErrorType()

@@ -107,7 +107,7 @@ func (d *Definition[In, Out]) checkForm(job *Job, payload []byte) error {
 
 // isUnknownField returns whether an error only gives a task back, and so is no handler's failure.
 func isUnknownField(err error) bool {
-	var unreadable *unreadableError
-	var typed *typedError
-	return errors.As(err, &unreadable) && errors.As(err, &typed) && typed.errorType == unknownFieldType
+	_, isUnreadable := errors.AsType[*unreadableError](err)
+	typed, isTyped := errors.AsType[*typedError](err)
+	return isUnreadable && isTyped && typed.errorType == unknownFieldType
 }

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -176,9 +177,7 @@ func (d *Definition[In, Out]) resolvePayload(task *Task, members iter.Seq2[*Awai
 
 func (l chainLink) wrap(result []byte) []byte {
 	fields := map[string]json.RawMessage{}
-	for name, value := range l.With {
-		fields[name] = value
-	}
+	maps.Copy(fields, l.With)
 	fields[l.Into] = nil // This is encoded as null.
 	if len(result) > 0 {
 		fields[l.Into] = result

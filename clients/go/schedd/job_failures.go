@@ -47,7 +47,7 @@ func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx contex
 				return nil, d.newMismatchError("InvalidPayload", "the payload", errors.New("its failure handler takes only callbacks"))
 			}
 			payload, err := d.readFailedPayload(ctx, job, event.Task)
-			if refusal := (*Error)(nil); errors.As(err, &refusal) && refusal.TryAgain != TryAgainNo {
+			if refusal, ok := errors.AsType[*Error](err); ok && refusal.TryAgain != TryAgainNo {
 				return nil, err
 			}
 			hasPayload := err == nil

@@ -102,7 +102,7 @@ func (j *Job) Start(ctx context.Context, members Members) (err error) {
 		// Start would get a duplicate-name error, which would make the failure permanent.
 		s.names.seen.Clear()
 	}
-	if refusal := (*Error)(nil); errors.As(err, &refusal) && isNeverValid(refusal) {
+	if refusal, ok := errors.AsType[*Error](err); ok && isNeverValid(refusal) {
 		err = newPermanentError("InvalidGroup", err)
 	}
 	s.Lock()

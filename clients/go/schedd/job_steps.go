@@ -111,7 +111,7 @@ func (d *Definition[In, Out]) EnqueueStep(ctx context.Context, caller *Job, name
 			})
 		}
 		// The cluster has stored this refusal as the step's outcome.
-		if refusal := (*Error)(nil); errors.As(err, &refusal) && refusal.Metadata["stepError"] != "" {
+		if refusal, ok := errors.AsType[*Error](err); ok && refusal.Metadata["stepError"] != "" {
 			return newStepError(name, string(refusal.Code), refusal.Metadata["stepError"])
 		}
 		if err != nil {
@@ -138,16 +138,14 @@ func (j *Job) Parallel(ctx context.Context, branches ...func(ctx context.Context
 	owns := make([]branch, len(branches))
 	var running sync.WaitGroup
 	for i, run := range branches {
-		running.Add(1)
-		go func() {
-			defer running.Done()
+		running.Go(func() {
 			own := &owns[i]
 			own.parent, own.goroutine = outer, readGoroutineID()
 			own.isInStep, own.isNested = outer.isInStep, outer.isNested
 			_, errs[i] = callThrough(context.WithValue(ctx, j.steps, own), nil, nil, func(ctx context.Context) (None, error) {
 				return None{}, run(ctx)
 			})
-		}()
+		})
 	}
 	running.Wait()
 	j.refreshLastAttempt(outer)

@@ -86,9 +86,10 @@ func applyRetryOn(ctx context.Context, job *Job, retryOn func(error) bool, err e
 	if err == nil || retryOn == nil || findWatch(ctx).inner.Err() != nil || job.starts.hasFailed() {
 		return err
 	}
-	later, snooze := (*retryAfterError)(nil), (*snoozeError)(nil)
+	_, isLater := errors.AsType[*retryAfterError](err)
+	_, isSnooze := errors.AsType[*snoozeError](err)
 	isMisuse := errors.Is(err, errNextNotCalled) || errors.Is(err, errNextCalledTwice)
-	if isMisuse || job.hasMadeWay(err) || errors.As(err, &later) || errors.As(err, &snooze) {
+	if isMisuse || job.hasMadeWay(err) || isLater || isSnooze {
 		return err
 	}
 	// If retryOn panics, the job is retried, and its record keeps the job's own error.

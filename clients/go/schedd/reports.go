@@ -26,8 +26,8 @@ func (r Reports) Fail(ctx context.Context, taskID, token string, failure error) 
 	outcome := buildReport(nil, failure)
 	for left := fallbacksMax; ; left-- {
 		err := r.send(ctx, taskID, token, outcome, &struct{}{})
-		var refusal *Error
-		if left == 0 || !errors.As(err, &refusal) || !isInvalidDelay(refusal) {
+		refusal, ok := errors.AsType[*Error](err)
+		if left == 0 || !ok || !isInvalidDelay(refusal) {
 			return err
 		}
 		var change string

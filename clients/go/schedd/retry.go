@@ -35,8 +35,9 @@ func (c *Client) call(ctx context.Context, r *request, answer any) error {
 func retryRefusedWait(ctx context.Context, poll func() error) error {
 	_, hasDeadline := ctx.Deadline()
 	for {
-		err, refusal := poll(), (*Error)(nil)
-		if hasDeadline || !errors.As(err, &refusal) || refusal.Code != ErrOverloaded {
+		err := poll()
+		refusal, ok := errors.AsType[*Error](err)
+		if hasDeadline || !ok || refusal.Code != ErrOverloaded {
 			return err
 		}
 		// If ctx ends meanwhile, the next poll reports that.
@@ -48,7 +49,7 @@ func retryRefusedWait(ctx context.Context, poll func() error) error {
 func retryThroughOutages(ctx context.Context, call func() error) error {
 	for {
 		err := call()
-		if failure := (*Error)(nil); !errors.As(err, &failure) || failure.TryAgain == TryAgainNo {
+		if failure, ok := errors.AsType[*Error](err); !ok || failure.TryAgain == TryAgainNo {
 			return err
 		}
 		if !sleep(ctx, backoffMax) {

@@ -106,8 +106,9 @@ func (s *slot) completeAndLease(tries *tries, r request) *Error {
 			s.next = w.newAttempt(answer.Assignments[0], tries.sentAt)
 		}
 	case err.Code != ErrInvalidArgument:
-		s.recovery.Add(1)
-		go s.recoverLease(p, tries.sentAt, err)
+		// The report's next try overwrites tries.sentAt.
+		sentAt := tries.sentAt
+		s.recovery.Go(func() { s.recoverLease(p, sentAt, err) })
 	}
 	return err
 }
@@ -116,7 +117,6 @@ func (s *slot) completeAndLease(tries *tries, r request) *Error {
 // same. A worker that is stopping does so too, and gives the task back. The task leases no further
 // one, so that results cannot pile up while their reports keep failing.
 func (s *slot) recoverLease(p poll, sentAt time.Time, failure *Error) {
-	defer s.recovery.Done()
 	w := s.worker
 	if failure.TryAgain == TryAgainSameRequestID {
 		// The lease may still be on its way into the log, where an early retry would miss it.

@@ -91,7 +91,7 @@ func driveSteps[Out any](ctx context.Context, job *Job, handle func(context.Cont
 	s.busy.Wait()
 	err = cmp.Or(s.findFailure(), err)
 	// The cluster has to know which step's failure ends the job, so that a redrive retries it.
-	if failed := (*StepFailed)(nil); len(s.uses) > 0 && errors.As(err, &failed) && s.uses[failed.Step].count > 0 {
+	if failed, ok := errors.AsType[*StepFailed](err); len(s.uses) > 0 && ok && s.uses[failed.Step].count > 0 {
 		err = cmp.Or(job.saveStep(failed.Step, object{"uncaught": true}), err)
 	}
 	return result, err
@@ -136,11 +136,11 @@ func (j *Job) answerStep(ctx context.Context, given string, kind StepKind, t *ti
 		s.answer(t, false)
 		return cancelled.error
 	}
-	if failed := (*StepFailed)(nil); err == nil || errors.As(err, &failed) && failed.Type != invalidStepType {
+	if failed, ok := errors.AsType[*StepFailed](err); err == nil || ok && failed.Type != invalidStepType {
 		s.answer(t, err != nil)
 		return err
 	}
-	if refusal := (*Error)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Error](err); ok {
 		err = cmp.Or(convertRefusal(given, refusal), err)
 	}
 	if err != ErrSuspended {
@@ -439,7 +439,7 @@ func newStepErrorFrom(name, errorType, message string, cause error) error {
 
 // findRule returns the rule of steps or groups that the cluster names in a refusal, or "".
 func findRule(err error) string {
-	if refusal := (*Error)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Error](err); ok {
 		return refusal.Metadata["rule"]
 	}
 	return ""

@@ -10,7 +10,7 @@ import (
 func TestWaitUntilIsRetriedIfAnOlderNodeRefusesIt(t *testing.T) {
 	for field, isFinal := range map[string]bool{"signalUntil": false, "signal_until": true} {
 		err := convertRefusal("paid", &Error{Violations: []Violation{{Field: field}}})
-		if failed := (*StepFailed)(nil); errors.As(err, &failed) != isFinal {
+		if _, ok := errors.AsType[*StepFailed](err); ok != isFinal {
 			t.Errorf("the refusal of %s has become %v", field, err)
 		}
 	}

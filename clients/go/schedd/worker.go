@@ -256,9 +256,7 @@ func (w *Worker) leaseLoop(values context.Context) error {
 		}
 		for i, assignment := range assignments {
 			attempt := w.newAttempt(assignment, sentAt)
-			w.attempts.Add(1)
-			go func() {
-				defer w.attempts.Done()
+			w.attempts.Go(func() {
 				// A retried poll returns the tasks that all its tries have leased, which can be
 				// more than there are slots for.
 				if i >= count {
@@ -266,7 +264,7 @@ func (w *Worker) leaseLoop(values context.Context) error {
 					return
 				}
 				w.runSlot(values, attempt)
-			}()
+			})
 		}
 		for range count - len(assignments) {
 			w.lender.freeToken()

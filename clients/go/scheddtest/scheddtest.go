@@ -100,11 +100,9 @@ func (c *Cluster) Work(app *schedd.Application) {
 	own.Worker.Logger = cmp.Or(own.Worker.Logger, slog.New(slog.NewTextHandler(&c.log, nil)))
 	own.Worker.StopTimeout, own.HealthAddress = time.Millisecond, ""
 	ended := make(chan error, 1)
-	c.workers.Add(1)
-	go func() {
-		defer c.workers.Done()
+	c.workers.Go(func() {
 		ended <- own.Run(c.t.Context())
-	}()
+	})
 	// Wait for the worker's first poll. Before that, the clock would advance without waiting for
 	// it.
 	for giveUp := time.After(startTimeout); !c.hasWorker(own.Worker.ID); {

@@ -134,7 +134,7 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 // response.
 func (r *Receiver) authenticate(w http.ResponseWriter, request *http.Request) (id string, body []byte, ok bool) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, request.Body, r.config.MaxBodyBytes))
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
+	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		message := fmt.Sprintf("a body has at most %d bytes", tooLarge.Limit)
 		http.Error(w, message, http.StatusRequestEntityTooLarge)
 		return "", nil, false

@@ -155,8 +155,8 @@ func (s Source) fill(value reflect.Value) {
 			value.SetMapIndex(s.Value(goType.Key()).Elem(), s.Value(goType.Elem()).Elem())
 		}
 	case kind == reflect.Struct:
-		for i := range value.NumField() {
-			s.fill(value.Field(i))
+		for _, field := range value.Fields() {
+			s.fill(field)
 		}
 	}
 }

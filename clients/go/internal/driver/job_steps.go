@@ -74,7 +74,7 @@ func (a stepAction) perform(ctx context.Context, job *schedd.Job) (string, error
 		return "skipped", nil
 	}
 	answer, err := runScript(ctx, job, stepScript{a.Inner})
-	if failed := (*schedd.StepFailed)(nil); a.Do == "try" && errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*schedd.StepFailed](err); a.Do == "try" && ok {
 		return "caught:" + failed.Step, nil
 	}
 	if a.Do == "swallow" && err != nil {

@@ -104,7 +104,7 @@ func answer(ctx context.Context, c command) {
 }
 
 func describeError(err error) message {
-	if failed := (*schedd.JobFailed)(nil); errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*schedd.JobFailed](err); ok {
 		return message{
 			"code": "JOB_FAILED", "tryAgain": "no", "message": err.Error(), "errorType": failed.ErrorType,
 			"state": trimEnumPrefix(failed.State), "endReason": trimEnumPrefix(failed.EndReason),

@@ -62,9 +62,7 @@ func raceForOneKey(t *testing.T, store webhook.Store) {
 	var runs atomic.Int32
 	var all sync.WaitGroup
 	for range 20 {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			_, err := store.Once(t.Context(), t.Name(), 1, func(*sql.Tx) (string, bool, error) {
 				runs.Add(1)
 				return "done", true, nil
@@ -72,7 +70,7 @@ func raceForOneKey(t *testing.T, store webhook.Store) {
 			if err != nil && !errors.Is(err, webhook.ErrBusy) {
 				t.Error(err)
 			}
-		}()
+		})
 	}
 	all.Wait()
 	if runs.Load() != 1 {

@@ -115,7 +115,7 @@ func (c *checker) checkLeaf(node any, goType reflect.Type, path string) *Mismatc
 	if err == nil {
 		return nil
 	}
-	if wrong := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		err = fmt.Errorf("must be %s, not a JSON %s", describeType(goType), wrong.Value)
 	}
 	return &Mismatch{path, err}

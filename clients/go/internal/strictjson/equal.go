@@ -205,8 +205,8 @@ func embedsUnmarshaler(goType reflect.Type) bool {
 	if goType.Kind() != reflect.Struct || !hasCustomUnmarshaler(goType) {
 		return false
 	}
-	for i := range goType.NumField() {
-		if declared := goType.Field(i); declared.Anonymous && hasCustomUnmarshaler(pointee(declared.Type)) {
+	for declared := range goType.Fields() {
+		if declared.Anonymous && hasCustomUnmarshaler(pointee(declared.Type)) {
 			return true
 		}
 	}
@@ -215,8 +215,8 @@ func embedsUnmarshaler(goType reflect.Type) bool {
 
 // listOwnFields lists the fields of a struct without looking into the embedded ones.
 func listOwnFields(goType reflect.Type) (fields []field) {
-	for i := range goType.NumField() {
-		if declared := goType.Field(i); (declared.IsExported() || declared.Anonymous) && declared.Tag.Get("json") != "-" {
+	for declared := range goType.Fields() {
+		if (declared.IsExported() || declared.Anonymous) && declared.Tag.Get("json") != "-" {
 			fields = append(fields, field{name: declared.Name, index: declared.Index})
 		}
 	}
