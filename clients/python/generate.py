@@ -50,7 +50,7 @@ MODELS_HEAD = '''"""The API's resources and policies. A field's default means "n
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from typing import Annotated, Any, Literal, Optional, TypedDict
+from typing import Annotated, Any, Literal, TypedDict
 
 from schedd._content import decode_content
 from schedd._errors import SchedulerError
@@ -66,7 +66,7 @@ FIELDS_HEAD = '''"""The keyword arguments that define tasks, schedules and queue
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
-from typing import Optional, TypedDict, Union
+from typing import TypedDict
 
 from schedd import models
 '''
@@ -84,10 +84,10 @@ API_NAMES = {
 # type has to be the first member of each union.
 WIDER = {
     "payload": "object",
-    "task_id": "Optional[str]",
-    "cron": "Union[Sequence[str], str]",
-    "rrule": "Union[Sequence[str], str]",
-    "every": "Union[Sequence[models.IntervalSpec], models.IntervalSpec, timedelta]",
+    "task_id": "str | None",
+    "cron": "Sequence[str] | str",
+    "rrule": "Sequence[str] | str",
+    "every": "Sequence[models.IntervalSpec] | models.IntervalSpec | timedelta",
     "task": "TemplateFields",
 }
 
@@ -97,7 +97,7 @@ NOTES = {
     "trace_context": "Default: OpenTelemetry's active span.",
 }
 
-TARGETS = '''    webhook: Union[str, models.WebhookTarget]
+TARGETS = '''    webhook: str | models.WebhookTarget
     """The target is one of `webhook`, `worker` and `message`. A string is a URL."""
     worker: str
     """The name of a worker's handler."""
@@ -113,7 +113,7 @@ JOB_OPTIONS_HEAD = '''"""The options of jobs that stand for fields of tasks and 
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
-from typing import Literal, Optional, TypedDict, Union
+from typing import Literal, TypedDict
 
 from schedd import models
 from schedd._durations import Duration
@@ -129,13 +129,13 @@ JOB_SCOPES = {
 
 # The job options whose type differs from their field's. `_jobs/options.py` converts them.
 JOB_HINTS = {
-    "retry": "Union[Retry, models.RetryPolicy, Mapping[str, object]]",
-    "jitter": "Union[Duration, models.Jitter, Mapping[str, object]]",
-    "catchup": 'Union[Literal["skip", "once", "all"], models.CatchupPolicy, Mapping[str, object]]',
+    "retry": "Retry | models.RetryPolicy | Mapping[str, object]",
+    "jitter": "Duration | models.Jitter | Mapping[str, object]",
+    "catchup": 'Literal["skip", "once", "all"] | models.CatchupPolicy | Mapping[str, object]',
     "at_most_once": "bool",
-    "concurrency_key": "Union[str, Callable[..., object]]",
+    "concurrency_key": "str | Callable[..., object]",
     "if_exists": 'Literal["fail", "keep", "replace"]',
-    "cron": "Union[str, Sequence[str]]",
+    "cron": "str | Sequence[str]",
     "every": "Duration",
     "rrule": "str",
 }
@@ -210,7 +210,7 @@ class Models:
             attribute = to_attribute_name(json_name)
             hint, default = self.hint_and_default(fields[json_name])
             if not is_filter:
-                hint = f"Optional[{hint}] = None" if default == "None" else f"{hint} = {default}"
+                hint = f"{hint} | None = None" if default == "None" else f"{hint} = {default}"
             text += f"    {attribute}: {hint}\n{self.docstring(f'{name}.{json_name}')}"
         return text + (DECODED.format(CONTENT[name]) if name in CONTENT else "")
 
@@ -290,7 +290,7 @@ class Keywords:
         hint, default = self.models.hint_and_default(spec, "models.")
         name = to_attribute_name(json_name)
         name = next((key for key, field in API_NAMES.items() if field == name), name)
-        hint = WIDER.get(name, f"Optional[{hint}]" if default == "None" else hint)
+        hint = WIDER.get(name, f"{hint} | None" if default == "None" else hint)
         comment = NOTES.get(name, self.models.comments[f"sched.v1.{message}.{json_name}"])
         for key, field in API_NAMES.items():
             comment = comment.replace(f"`{field}`", f"`{key}`")
@@ -310,7 +310,7 @@ def render_job_options(models: Models) -> str:
         if hint == "Duration":
             durations.append(name)
         if name in ("cron", "every", "rrule"):
-            hint = f"Optional[{hint}]"
+            hint = f"{hint} | None"
         comment = option.get("doc", models.comments[f"sched.v1.{message}.{field}"])
         comment += " " + JOB_NOTES.get(name, "")
         classes[option["scope"]] += f"    {name}: {hint}\n{docstring(comment)}"
@@ -342,7 +342,7 @@ def build_dialect_hint(models: Models, message: str, field: str) -> str:
         values = [value.removeprefix(prefix) for value in models.types[name]["values"]]
         choices = [value.lower().replace("_", "-") for value in values[1:]]
         other = f"Literal[\n        {json.dumps(choices)[1:-1]}\n    ]"
-    return hint.replace(f"models.{name}", f"Union[models.{name}, {other}]")
+    return hint.replace(f"models.{name}", f"models.{name} | {other}")
 
 
 def docstring(comment: str) -> str:

@@ -186,7 +186,7 @@ class JobsTest(unittest.TestCase):
 
         @self.app.batch_job(size=2, wait="5s", retry=Retry(after=[]))
         async def whole(waits: list[bool]) -> list[None]:
-            for is_awaited, task in zip(waits, current_batch()):
+            for is_awaited, task in zip(waits, current_batch(), strict=False):
                 start = self.app.astart_jobs(part.using(delay="1h").prepare(), task)
                 await start if is_awaited else start.close()
             return [None] * len(waits)

@@ -91,7 +91,7 @@ class ProcessesTest(unittest.TestCase):
         self.addCleanup(self.server.close)
         self.port: int = self.server.getsockname()[1]
 
-    def start(self, *command: str, log: int = subprocess.DEVNULL) -> "subprocess.Popen[bytes]":
+    def start(self, *command: str, log: int = subprocess.DEVNULL) -> subprocess.Popen[bytes]:
         here = Path(__file__).parent
         worker = subprocess.Popen(command, cwd=here, env=self.env, stderr=log)
         self.addCleanup(worker.wait)

@@ -15,7 +15,7 @@ import threading
 import unittest
 from collections.abc import Iterator
 from datetime import date
-from typing import Any, Optional, Union
+from typing import Any
 
 from schedd import (
     All,
@@ -73,7 +73,7 @@ class WorkersTest(unittest.TestCase):
         self.addCleanup(app.client.close)
         return app
 
-    def work(self, app: Optional[App] = None, /, **options: Any) -> None:
+    def work(self, app: App | None = None, /, **options: Any) -> None:
         worker = (app or self.app).worker(stop_timeout="0s", **options)
         worker.start()
         self.addCleanup(worker.stop)
@@ -317,7 +317,7 @@ class WorkersTest(unittest.TestCase):
             raise errors[at]
 
         @app.batch_job(size=2, wait="100ms")
-        def many(ats: list[int]) -> list[Union[int, Exception]]:
+        def many(ats: list[int]) -> list[int | Exception]:
             return [OSError() if at else KeyError() for at in ats]
 
         self.work(app)
@@ -548,7 +548,7 @@ class WorkersTest(unittest.TestCase):
 
         refused, new = threading.Event(), self.new_app()
         define(self.app, int)
-        paint = define(new, Union[int, str])
+        paint = define(new, int | str)
         self.work(on_handler_error=lambda *_: refused.set())
         new.declare()
         handle = paint.enqueue("red")

@@ -2,12 +2,23 @@
 """Only type-checked, by mypy and pyright. Each `type: ignore` marks a line that must be refused."""
 
 from collections.abc import Iterator, Sequence
-from typing import Union
+from typing import assert_type
 from uuid import UUID
 
-from typing_extensions import assert_type
-
-from schedd import All, App, JobFailed, JobRun, RetryAfter, chain
+from schedd import (
+    All,
+    App,
+    AsyncHandle,
+    Group,
+    Handle,
+    JobCall,
+    JobFailed,
+    JobRun,
+    RetryAfter,
+    Step,
+    chain,
+)
+from schedd.receiver import AsyncStore, Store
 
 app = App("types")
 
@@ -28,7 +39,7 @@ def resize(width: int) -> bytes:
 
 
 @app.batch_job(size=2, wait="1s")
-def index(items: list[int]) -> Sequence[Union[str, Exception]]:
+def index(items: list[int]) -> Sequence[str | Exception]:
     return []
 
 
@@ -116,3 +127,17 @@ async def wrong(customer: UUID) -> int:
     resize.implement(returns_text)  # type: ignore[arg-type]
     resize.on_failure(tells_text)  # type: ignore[arg-type]
     return charge.enqueue(customer).result()  # type: ignore[return-value]
+
+
+def widen(call: JobCall[int], step: Step[int], group: Group[int], handle: Handle[int]) -> None:
+    """These classes are covariant, which a type checker infers from their members."""
+    _call: JobCall[object] = call
+    _step: Step[object] = step
+    _group: Group[object] = group
+    _handle: Handle[object] = handle
+
+
+def widen_stores(store: Store[int], of_asyncio: AsyncStore[int], handle: AsyncHandle[int]) -> None:
+    _store: Store[object] = store
+    _of_asyncio: AsyncStore[object] = of_asyncio
+    _handle: AsyncHandle[object] = handle

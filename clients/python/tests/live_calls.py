@@ -17,7 +17,7 @@ import unittest.mock
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
@@ -49,7 +49,7 @@ from schedd.receiver import Delivery
 
 ENDPOINT, API_KEY = os.environ["ENDPOINT"], os.environ["API_KEY"]
 HOUR, MINUTE = timedelta(hours=1), timedelta(minutes=1)
-LATER = datetime.now(timezone.utc).replace(microsecond=0) + timedelta(days=30)
+LATER = datetime.now(UTC).replace(microsecond=0) + timedelta(days=30)
 ONCE = RetryPolicy(max_attempts=1)
 
 tls = ssl.create_default_context(cafile=os.environ["AUTHORITY"])

@@ -13,7 +13,7 @@ import logging
 import os
 import unittest
 from collections.abc import Iterable, Mapping, Sequence
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
 from typing import Any, Literal, NamedTuple, Optional, TypedDict, Union
@@ -70,7 +70,7 @@ def subscript(generic: Any, *arguments: Any) -> Any:
     return generic[arguments if len(arguments) > 1 else arguments[0]]
 
 
-ZONES = st.sampled_from([timezone.utc, timezone(-timedelta(hours=3.5)), ZoneInfo("Europe/Berlin")])
+ZONES = st.sampled_from([UTC, timezone(-timedelta(hours=3.5)), ZoneInfo("Europe/Berlin")])
 REPEATED_HOUR = datetime(2030, 10, 27, 2, 30, fold=1, tzinfo=ZoneInfo("Europe/Berlin"))
 # Some of these texts look like the JSON of other types.
 TEXTS = st.text(max_size=5) | st.sampled_from(
@@ -85,7 +85,7 @@ UNTYPED_SCALARS = [
     Typed(Decimal, st.decimals(allow_nan=False, allow_infinity=False)),
     Typed(datetime, st.datetimes(timezones=ZONES) | st.just(REPEATED_HOUR)),
     Typed(date, st.dates()),
-    Typed(time, st.times(timezones=st.sampled_from([None, timezone.utc]))),
+    Typed(time, st.times(timezones=st.sampled_from([None, UTC]))),
     Typed(timedelta, st.timedeltas()),
     Typed(bytes, st.binary(max_size=5)),
     Typed(Path, TEXTS.map(Path)),

@@ -15,7 +15,7 @@ import time
 import unittest
 from collections.abc import Iterator
 from datetime import timedelta
-from typing import Any, Optional, cast
+from typing import Any, cast
 
 from schedd import Backoff, Client, SchedulerError, Worker
 from schedd._async.runtime import AsyncTransport
@@ -102,9 +102,7 @@ class ParserTest(unittest.TestCase):
 
 
 @contextlib.contextmanager
-def server_that_says(
-    answers: list[bytes], requests: Optional[list[bytes]] = None
-) -> Iterator[Client]:
+def server_that_says(answers: list[bytes], requests: list[bytes] | None = None) -> Iterator[Client]:
     def serve() -> None:
         with contextlib.suppress(OSError):
             for answer in itertools.cycle(answers):

@@ -3,7 +3,7 @@
 import json
 import unittest
 from dataclasses import dataclass
-from typing import Any, Optional, Union
+from typing import Any
 
 from schedd._jobs.signature import Signature
 
@@ -19,14 +19,14 @@ class Gift:
     wrap: bool = False
 
 
-def order(items: list[Union[Item, Gift]], first: Optional[Item] = None, more: Any = None) -> None:
+def order(items: list[Item | Gift], first: Item | None = None, more: Any = None) -> None:
     pass
 
 
 class IgnoredFields(unittest.TestCase):
     def test_a_field_is_found_at_any_depth(self) -> None:
         signature = Signature("order", order, is_batch=False)
-        cases: list[tuple[object, Optional[str]]] = [
+        cases: list[tuple[object, str | None]] = [
             ({"items": [{"sku": "a"}, {"note": "b", "wrap": True}], "more": {"x": 1}}, None),
             ({"items": [], "cents": 5}, "cents"),
             ({"items": [{"sku": "a", "wrap": True}]}, "items[0].wrap"),

@@ -26,7 +26,7 @@ from schedd._worker.task import Assignment
 MINUTE = timedelta(minutes=1)
 
 
-def define(app: App, name: str = "ping", **options: Any) -> "Job[..., Any]":
+def define(app: App, name: str = "ping", **options: Any) -> Job[..., Any]:
     return app.job(name=name, **options)(lambda value=None: None)
 
 

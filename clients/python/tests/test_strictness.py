@@ -5,7 +5,7 @@ import json
 import threading
 import unittest
 from dataclasses import dataclass, field
-from typing import Any, Optional, Union
+from typing import Any
 from uuid import UUID, uuid4
 
 from schedd import App, Job, Retry, SchedulerError
@@ -17,7 +17,7 @@ class Stamped:
     stamp: UUID = field(init=False, default_factory=uuid4)
 
 
-def define(hint: Any, *, strict: bool = False, is_declaration: bool = False) -> "Job[..., Any]":
+def define(hint: Any, *, strict: bool = False, is_declaration: bool = False) -> Job[..., Any]:
     def take(value: Any) -> None: ...
 
     take.__annotations__ = {"value": hint, "return": hint}
@@ -25,7 +25,7 @@ def define(hint: Any, *, strict: bool = False, is_declaration: bool = False) -> 
     return app.declaration(take) if is_declaration else app.job(take)
 
 
-def encode(job: "Job[..., Any]", value: object) -> Any:
+def encode(job: Job[..., Any], value: object) -> Any:
     return job.prepare(value).fields["payload"]
 
 
@@ -43,8 +43,8 @@ class StrictnessTest(unittest.TestCase):
 
     def test_values_that_arrive_changed(self) -> None:
         deep = json.loads("[" * 160 + "]" * 160)
-        self.assert_warns(Optional[Stamped], Stamped("a"), {"name": "a"}, "value.stamp")
-        self.assert_warns(Union[set[int], list[int]], [2, 1], [2, 1], "value")
+        self.assert_warns(Stamped | None, Stamped("a"), {"name": "a"}, "value.stamp")
+        self.assert_warns(set[int] | list[int], [2, 1], [2, 1], "value")
         self.assert_warns(Any, deep, deep, "arguments")
 
     def test_zero_attempts_are_left_to_the_queue(self) -> None:
@@ -62,7 +62,7 @@ class StrictnessTest(unittest.TestCase):
         class User(BaseModel):
             role: str = "user"
             password: str = Field(default="", exclude=True)
-            card: Optional[SecretStr] = None
+            card: SecretStr | None = None
             _token: str = ""
 
         class Admin(User):
@@ -88,7 +88,7 @@ class StrictnessTest(unittest.TestCase):
         class Price(BaseModel):
             cents: int
             currency: str = "EUR"
-            note: Optional[str] = None
+            note: str | None = None
 
         job = define(list[Price], is_declaration=True)
         payload = encode(job, [Price(cents=5), Price(cents=5, currency="EUR")])

@@ -9,10 +9,10 @@ import tempfile
 import unittest
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, NewType, Optional, TypedDict, Union
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, NewType, TypedDict
 from unittest import mock
 from uuid import UUID, uuid4
 
@@ -24,8 +24,7 @@ from schedd.models import TaskResult
 
 if TYPE_CHECKING:
     from collections.abc import Collection
-
-    from typing_extensions import NotRequired
+    from typing import NotRequired
 
 ID = UUID(int=7)
 Cents = NewType("Cents", int)
@@ -39,42 +38,42 @@ class Plan(enum.Enum):
 @dataclass
 class Line:
     cents: int
-    parts: "list[Line]" = field(default_factory=list)
+    parts: list[Line] = field(default_factory=list)
 
 
 class Address(TypedDict):
     city: str
 
 
-def job_taking(hint: Any) -> "Job[..., None]":
+def job_taking(hint: Any) -> Job[..., None]:
     def take(value: Any) -> None: ...
 
     take.__annotations__["value"] = hint
     return App("test").job(strict=True)(take)
 
 
-def encode_payload(job: "Job[..., Any]", *args: object, **kwargs: object) -> Any:
+def encode_payload(job: Job[..., Any], *args: object, **kwargs: object) -> Any:
     return job.prepare(*args, **kwargs).fields["payload"]
 
 
-def decode_arguments(job: "Job[..., Any]", payload: bytes) -> dict[str, Any]:
+def decode_arguments(job: Job[..., Any], payload: bytes) -> dict[str, Any]:
     return dict(job._definition.signature.decode_arguments(payload).arguments)
 
 
 @App("test").job
-def take_unknown(ids: "Collection[UUID]", later: "Later") -> "Collection[UUID]":
+def take_unknown(ids: Collection[UUID], later: Later) -> Collection[UUID]:
     return ids
 
 
 @dataclass
 class Later:
-    plan: "Plan"
-    ids: "Collection[UUID]"
+    plan: Plan
+    ids: Collection[UUID]
 
 
 class Filter(TypedDict):
     plan: Plan
-    ids: "NotRequired[Collection[UUID]]"
+    ids: NotRequired[Collection[UUID]]
 
 
 class UnknownNamesTest(unittest.TestCase):
@@ -95,7 +94,6 @@ class UnknownNamesTest(unittest.TestCase):
         with self.assertRaisesRegex(SchedulerError, r"ids\[0\]: .*outside TYPE_CHECKING"):
             encode_payload(take_unknown, [Line(1)], given["later"])
 
-    @unittest.skipIf(sys.version_info < (3, 14), "annotations are evaluated at once")
     def test_an_unknown_name_needs_no_quotes(self) -> None:
         def take(ids: Collection[UUID] | None, plan: Plan) -> None: ...
 
@@ -103,7 +101,6 @@ class UnknownNamesTest(unittest.TestCase):
         arrived = decode_arguments(job, encode_payload(job, [ID], Plan.PRO))
         self.assertEqual(arrived, {"ids": [ID], "plan": Plan.PRO})
 
-    @unittest.skipIf(sys.version_info < (3, 15), "there are no lazy imports")
     def test_a_type_may_be_imported_lazily_from_a_module_that_imports_the_job(self) -> None:
         sources = {
             "shop_models": "import enum, shop_jobs\nclass Size(enum.Enum):\n  BIG = 'big'",
@@ -158,7 +155,7 @@ class Reminder(TypedDict):
     seen: str
 
 
-def define_job(source: str) -> "Job[..., Any]":
+def define_job(source: str) -> Job[..., Any]:
     """Runs code that not every version of Python can compile, and returns its job `take`."""
     module: Any = type(sys)("example")
     sys.modules["example"] = module
@@ -171,12 +168,12 @@ def define_job(source: str) -> "Job[..., Any]":
 class ArgumentsTest(unittest.TestCase):
     def test_what_would_arrive_as_something_else_is_refused(self) -> None:
         cases: list[tuple[Any, object]] = [
-            (Union[Address, Refund], {"city": "Oslo", "cents": 1}),
-            (Union[list[str], list[UUID]], [ID]),
+            (Address | Refund, {"city": "Oslo", "cents": 1}),
+            (list[str] | list[UUID], [ID]),
             (Line, Discount(1, reason="late")),
             (Doubled, Doubled(1)),
             (Stamped, Stamped()),
-            (Union[set[int], list[int]], [2, 1, 1]),
+            (set[int] | list[int], [2, 1, 1]),
             (Iterable[int], iter([1])),
         ]
         for hint, value in cases:
@@ -189,15 +186,15 @@ class ArgumentsTest(unittest.TestCase):
             (Decimal, Decimal("0.00000010"), "0.00000010"),
             (date, date(2030, 1, 31), "2030-01-31"),
             (time, time(9, 30), "09:30:00"),
-            (datetime, datetime(2030, 1, 1, tzinfo=timezone.utc), "2030-01-01T00:00:00+00:00"),
+            (datetime, datetime(2030, 1, 1, tzinfo=UTC), "2030-01-01T00:00:00+00:00"),
             (timedelta, timedelta(seconds=1.5), "1.5s"),
             (bytes, b"\xff", "/w=="),
             (str, "\ud800é", "\ud800é"),
             (Plan, Plan.PRO, "pro"),
             (Literal["a", 1], 1, 1),
             (Cents, 5, 5),
-            (Optional[UUID], None, None),
-            (Union[int, date], date(2030, 1, 31), "2030-01-31"),
+            (UUID | None, None, None),
+            (int | date, date(2030, 1, 31), "2030-01-31"),
             (Line, Line(1, [Line(2)]), {"cents": 1, "parts": [{"cents": 2, "parts": []}]}),
             (Address, {"city": "Oslo"}, {"city": "Oslo"}),
             (dict[int, Plan], {1: Plan.FREE}, {"1": "free"}),
@@ -210,17 +207,17 @@ class ArgumentsTest(unittest.TestCase):
             (Right, Right.READ | Right.WRITE, 3),
             (Point, Point(1, ID), [1, str(ID)]),
             (Decimal, Decimal("1E+999999999"), "1E+999999999"),
-            (Union[str, Path], "a", "a"),
-            (Union[str, Path], Path("a"), {"$schedd:path": "a"}),
-            (Union[UUID, str], str(ID), {"$schedd:str": str(ID)}),
-            (Union[Callable[[], None], int], 1, 1),
+            (str | Path, "a", "a"),
+            (str | Path, Path("a"), {"$schedd:path": "a"}),
+            (UUID | str, str(ID), {"$schedd:str": str(ID)}),
+            (Callable[[], None] | int, 1, 1),
             (Any, [ID], [{"$schedd:uuid": str(ID)}]),
             (Any, {(1, 2)}, {"$schedd:set": [[1, 2]]}),
             (dict, {7: 2}, {"$schedd:dict": [[7, 2]]}),
             (Any, {"$schedd:uuid": 1}, {"$schedd:dict": [["$schedd:uuid", 1]]}),
             (
-                Union[Address, Reminder],
-                {"due": datetime(2035, 1, 31, tzinfo=timezone.utc), "seen": "2035-01-01T00:00Z"},
+                Address | Reminder,
+                {"due": datetime(2035, 1, 31, tzinfo=UTC), "seen": "2035-01-01T00:00Z"},
                 {"due": "2035-01-31T00:00:00+00:00", "seen": "2035-01-01T00:00Z"},
             ),
         ]
@@ -239,12 +236,12 @@ class ArgumentsTest(unittest.TestCase):
             (UUID, str(ID), "value: must be UUID, not str"),
             (Decimal, Decimal("NaN"), "value: must be a finite"),
             (datetime, datetime.fromisoformat("2030-01-01"), "value: must be .* with a zone"),
-            (date, datetime.now(timezone.utc), "value: must be a date without a time"),
+            (date, datetime.now(UTC), "value: must be a date without a time"),
             (Plan, "pro", "value: must be one of"),
             (list[str], "abc", "value: must be a list, not str"),
             (Line, Line(1, [Line(wrong)]), r"value.parts\[0\].cents: must be int, not str"),
             (Address, {"town": "Oslo"}, "value.town: is unknown"),
-            (Union[str, Plan], Plan.PRO, "value: would arrive as str"),
+            (str | Plan, Plan.PRO, "value: would arrive as str"),
             (Any, {"id": 1j}, "value.id: is complex, which JSON lacks"),
             (Any, json.loads("[" * 151 + "]" * 151), "more than 150 levels"),
             (str, "\ud83d" + chr(0xDE00), "two surrogates"),
@@ -282,7 +279,7 @@ class ArgumentsTest(unittest.TestCase):
     def test_variadic_parameters_and_defaults_that_cannot_travel(self) -> None:
         @App("test").job
         def mail(
-            to: str, /, *copies: UUID, on_sent: Optional[Callable[[], None]] = None, **more: Any
+            to: str, /, *copies: UUID, on_sent: Callable[[], None] | None = None, **more: Any
         ) -> None: ...
 
         payload = encode_payload(mail, "a", ID, on_sent=None, more=1, day=date(2030, 1, 1))
@@ -296,7 +293,6 @@ class ArgumentsTest(unittest.TestCase):
         with self.assertRaisesRegex(SchedulerError, "copies: cannot be a keyword"):
             mail.prepare("a", copies=[ID])
 
-    @unittest.skipIf(sys.version_info < (3, 14), "needs deferred annotations")
     def test_annotations_that_are_evaluated_later(self) -> None:
         source = """
 from typing import NotRequired, Required, TypedDict
@@ -316,7 +312,7 @@ class Mail(Mail):
 
     def test_the_schema_describes_the_payload(self) -> None:
         @App("test").job
-        def mail(to: UUID, plan: Optional[Plan], *, lines: tuple[Line, ...] = ()) -> None: ...
+        def mail(to: UUID, plan: Plan | None, *, lines: tuple[Line, ...] = ()) -> None: ...
 
         parts = {"type": "array", "items": {}}
         line = {"cents": {"type": "integer"}, "parts": parts}
@@ -346,7 +342,7 @@ class Mail(Mail):
 
     def test_parameters_are_bound_by_name(self) -> None:
         @App("test").job
-        def mail(self: str, /, queue: Optional[int], *, delay: Plan = Plan.FREE) -> None: ...
+        def mail(self: str, /, queue: int | None, *, delay: Plan = Plan.FREE) -> None: ...
 
         job: Any = mail
         self.assertEqual(encode_payload(job, "a", queue=1), b'{"self":"a","queue":1}')
@@ -379,7 +375,7 @@ class PydanticTest(unittest.TestCase):
             key: UUID = Field(default_factory=uuid4)
             day: date = Field(default_factory=date.today)
             tags: list[str] = Field(default_factory=list)
-            name: Optional[str] = None
+            name: str | None = None
             plan: Plan = Plan.FREE
 
         job, changes = job_taking(list[Changes]), Changes(name=None)
@@ -444,7 +440,7 @@ class PydanticTest(unittest.TestCase):
         class Order(BaseModel):
             order_id: UUID = Field(alias="orderId")
             counts: list[PositiveInt]
-            card: Optional[SecretStr] = None
+            card: SecretStr | None = None
 
         job, order = job_taking(Order), Order(orderId=ID, counts=[1])
         self.assertEqual(decode_arguments(job, encode_payload(job, order)), {"value": order})

@@ -53,7 +53,7 @@ class Pass:
         event = {**job, **attempt, "type": kind, "name": name, "text": text}
         os.write(1, f"{json.dumps(event)}\n".encode())
 
-    def receive(self, one: Json, approval: "Approval | None") -> None:
+    def receive(self, one: Json, approval: Approval | None) -> None:
         self.report("got", one["name"], approval.by if approval else "")
         if approval is None and one.get("isRequired"):
             raise NonRetryableError("unanswered")
@@ -180,7 +180,7 @@ class BlockingPass(Pass):
         return self.compute(one, value)
 
 
-def start_threads(branches: list[Any]) -> "list[concurrent.futures.Future[str]]":
+def start_threads(branches: list[Any]) -> list[concurrent.futures.Future[str]]:
     pool = concurrent.futures.ThreadPoolExecutor(len(branches))
     threads = [pool.submit(contextvars.copy_context().run, branch) for branch in branches]
     pool.shutdown(wait=False)

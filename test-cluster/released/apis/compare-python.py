@@ -66,7 +66,7 @@ def find_class(package: griffe.Module, path: str) -> griffe.Class | None:
     try:
         found = package.modules_collection[path]
         found = found.final_target if found.is_alias else found
-    except (KeyError, griffe.AliasResolutionError):
+    except KeyError, griffe.AliasResolutionError:
         return None
     return found if found.is_class else None
 
@@ -103,6 +103,10 @@ def describe(breakage: griffe.Breakage) -> str:
 
 def is_harmless(breakage: griffe.Breakage) -> bool:
     if breakage.kind is griffe.BreakageKind.CLASS_REMOVED_BASE:
+        # A class with type parameters inherits from Generic without naming it.
+        lost = {str(base) for base in breakage.old_value} - set(map(str, breakage.new_value))
+        if breakage.obj.type_parameters and all(base.startswith("Generic[") for base in lost):
+            return True
         # A TypedDict only copies the keys of its bases, and those are compared anyway.
         family = [breakage.obj, *breakage.obj.mro()]
         return any(str(base) == "TypedDict" for one in family for base in one.bases)

@@ -4,7 +4,6 @@ import hashlib
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Optional
 
 from schedd._errors import SchedulerError, choose_final_error
 from schedd._fields import ScheduleFields, TaskFields
@@ -26,10 +25,10 @@ class Item:
     request_id: str
     id: str = ""
     existing: bool = False
-    error: Optional[SchedulerError] = None
-    maybe_done: Optional[SchedulerError] = None
+    error: SchedulerError | None = None
+    maybe_done: SchedulerError | None = None
 
-    def record(self, error: Optional[SchedulerError]) -> None:
+    def record(self, error: SchedulerError | None) -> None:
         self.error = None
         if error is not None:
             error = replace(error, request_id=self.request_id)
@@ -38,7 +37,7 @@ class Item:
             self.error = choose_final_error(error, self.maybe_done)
 
     @property
-    def transient_error(self) -> Optional[SchedulerError]:
+    def transient_error(self) -> SchedulerError | None:
         error = self.error
         if error is None or error.try_again == "no":
             return None

@@ -8,7 +8,6 @@ import socket
 import threading
 import time
 from collections.abc import AsyncIterable, Callable, Iterable, Iterator
-from typing import Optional, TypeVar, Union
 
 from schedd._addresses import SilentAddresses
 from schedd._clock import monotonic
@@ -23,20 +22,18 @@ from schedd._http import (
 )
 from schedd._tls import TlsContext
 
-T = TypeVar("T")
-
 IDLE_CONNECTIONS_MAX = 32
 
 sleep = time.sleep
 Interruption = KeyboardInterrupt
 
 
-def run_handler(handler: Callable[[], T], seconds: float) -> T:
+def run_handler[T](handler: Callable[[], T], seconds: float) -> T:
     """Runs the handler. A thread cannot be interrupted, so `seconds` is not enforced."""
     return resolve_result(handler())
 
 
-def resolve_result(returned: T) -> T:
+def resolve_result[T](returned: T) -> T:
     """Returns a handler's result. A coroutine is refused, because its work has not started."""
     if inspect.iscoroutine(returned):
         returned.close()
@@ -44,13 +41,13 @@ def resolve_result(returned: T) -> T:
     return returned
 
 
-def each(items: Union[Iterable[T], AsyncIterable[T]]) -> Iterator[T]:
+def each[T](items: Iterable[T] | AsyncIterable[T]) -> Iterator[T]:
     if not isinstance(items, Iterable):
         raise TypeError(f"a blocking call cannot iterate over a {type(items).__name__}")
     return iter(items)
 
 
-def run_shielded(work: T) -> T:
+def run_shielded[T](work: T) -> T:
     """Returns its argument. Blocking work has already finished, so it needs no shielding."""
     return work
 
@@ -58,7 +55,7 @@ def run_shielded(work: T) -> T:
 class Transport:
     """Sends HTTP requests over a pool of keep-alive connections. It is thread-safe."""
 
-    def __init__(self, tls: Optional[TlsContext]) -> None:
+    def __init__(self, tls: TlsContext | None) -> None:
         self._tls = tls
         self._silent = SilentAddresses()
         self._lock = threading.Lock()
@@ -81,14 +78,12 @@ class Transport:
                 response = parser.feed(connection.recv(READ_BYTES_MAX))
             return response
         except OSError as error:
-            # Before Python 3.10, socket.timeout is not a TimeoutError.
-            cause = TimeoutError("timed out") if isinstance(error, socket.timeout) else error
-            if connection is not None and isinstance(cause, TimeoutError):
+            if connection is not None and isinstance(error, TimeoutError):
                 # A firewall that has forgotten this connection has forgotten the idle ones too.
                 self._drop_idle()
                 with contextlib.suppress(OSError):
                     self._silent.add(connection.getpeername())
-            raise NoAnswer(cause, was_sent=was_sent) from error
+            raise NoAnswer(error, was_sent=was_sent) from error
         finally:
             if connection is not None:
                 self._release(endpoint, connection, response is not None and response.is_reusable)
@@ -117,12 +112,12 @@ class Transport:
             connection.settimeout(_seconds_until(deadline))
             return self._tls.current.wrap_socket(connection, server_hostname=endpoint.host)
         except BaseException as error:
-            if isinstance(error, (socket.timeout, TimeoutError)):
+            if isinstance(error, TimeoutError):
                 self._silent.add(address)
             connection.close()
             raise
 
-    def _take_idle(self, endpoint: Endpoint) -> Optional[socket.socket]:
+    def _take_idle(self, endpoint: Endpoint) -> socket.socket | None:
         if self._pid != os.getpid():
             # The process has forked, as under gunicorn. Drop the inherited connections, or parent
             # and child would read each other's responses.

@@ -6,7 +6,6 @@ import re
 import weakref
 from collections.abc import AsyncIterable, AsyncIterator, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Optional, TypeVar, Union
 
 from schedd._batch import encode_new_task
 from schedd._errors import SchedulerError, invalid_argument
@@ -14,8 +13,7 @@ from schedd._fields import TaskFields
 from schedd._wire import Json, encode
 from schedd.models import GroupPolicy
 
-T = TypeVar("T")
-AnyIterable = Union[Iterable[T], AsyncIterable[T]]
+type AnyIterable[T] = Iterable[T] | AsyncIterable[T]
 
 # A child that the caller did not name gets this prefix followed by its position.
 POSITION_MARK = "#"
@@ -37,9 +35,9 @@ class Child:
     """The names of earlier siblings that have to end before this child runs."""
     run_if_failed: bool = False
     """Whether the child runs even if a sibling in `after` did not succeed."""
-    children: Optional[AnyIterable["Child"]] = None
+    children: AnyIterable[Child] | None = None
     """If set, the child is itself a group, and its `task` runs after these children."""
-    policy: Optional[GroupPolicy] = None
+    policy: GroupPolicy | None = None
 
 
 @dataclass
@@ -48,7 +46,7 @@ class Part:
 
     children: list[Json] = field(default_factory=list)
     size: int = 0
-    inner: Optional[Child] = None
+    inner: Child | None = None
     """The part's last child, if that child is itself a group."""
     is_last: bool = False
 
@@ -109,10 +107,10 @@ def encode_child(child: Child) -> Json:
     }
 
 
-_used_iterators: "weakref.WeakSet[object]" = weakref.WeakSet()
+_used_iterators: weakref.WeakSet[object] = weakref.WeakSet()
 
 
-def ensure_unread(items: AnyIterable[T]) -> AnyIterable[T]:
+def ensure_unread[T](items: AnyIterable[T]) -> AnyIterable[T]:
     """Returns `items`, and raises if it is an iterator that was passed here before.
 
     A generator that has raised or ended looks empty. Using it again would seal its group although

@@ -113,6 +113,6 @@ async def _connect_to(info: AddressInfo) -> socket.socket:
     return connection
 
 
-def _close_unused(attempt: "asyncio.Future[socket.socket]") -> None:
+def _close_unused(attempt: asyncio.Future[socket.socket]) -> None:
     if not attempt.cancelled() and attempt.exception() is None:
         attempt.result().close()

@@ -3,7 +3,7 @@
 import inspect
 from collections.abc import Callable
 from datetime import timedelta
-from typing import Any, TypeVar, Union, cast
+from typing import Any, cast
 
 from schedd._async.once import AsyncOnce
 from schedd._async.stores import AsyncStore
@@ -12,12 +12,10 @@ from schedd._sync.once import Once
 from schedd._sync.stores import Store
 from schedd._worker.task import WorkerTask
 
-Context = TypeVar("Context")
 
-
-def dedupe(
+def dedupe[Context](
     handler: Callable[[WorkerTask, Context], object],
-    store: Union[Store[Context], AsyncStore[Context]],
+    store: Store[Context] | AsyncStore[Context],
     *,
     scope: str = "",
     wait_timeout: timedelta = timedelta(seconds=10),

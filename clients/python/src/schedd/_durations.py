@@ -2,12 +2,12 @@
 
 import re
 from datetime import datetime, timedelta
-from typing import Literal, Union
+from typing import Literal
 
 from schedd._errors import invalid_argument
 
-Duration = Union[timedelta, str]
-WaitEnd = Union[Duration, datetime, Literal[0]]
+Duration = timedelta | str
+WaitEnd = Duration | datetime | Literal[0]
 """When a sleep or a wait for a signal ends: after a duration, at a time, or at once."""
 
 _PART = r"(\d+(?:\.\d+)?)\s*([a-z]+)[\s,]*"
@@ -32,7 +32,7 @@ def parse_duration(value: object, name: str) -> timedelta:
     try:
         parts = (float(number) * _parse_unit(unit) for number, unit in re.findall(_PART, value))
         return sum(parts, timedelta())
-    except (LookupError, OverflowError):
+    except LookupError, OverflowError:
         raise wrong from None
 
 

@@ -4,7 +4,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
-from typing import Any, Literal, Optional
+from typing import Any, Literal
 
 TryAgain = Literal["yes", "no", "sameRequestId"]
 
@@ -38,9 +38,9 @@ class SchedulerError(Exception):
     """The invalid fields, if the code is `INVALID_ARGUMENT`."""
     metadata: Mapping[str, str] = field(default_factory=dict)
     """Details from the server, such as the current etag or the name of a limit."""
-    request_id: Optional[str] = None
+    request_id: str | None = None
     """The request id, if the call was a write."""
-    endpoint: Optional[str] = None
+    endpoint: str | None = None
     """The last node that was tried."""
     retry_after: timedelta = timedelta()
     """The minimum wait that the server asks for."""
@@ -61,7 +61,7 @@ def invalid_argument(name: str, description: str) -> SchedulerError:
     return SchedulerError("INVALID_ARGUMENT", f"{name}: {description}", violations=violations)
 
 
-def build_cancellation(request_id: Optional[str], try_again: TryAgain) -> SchedulerError:
+def build_cancellation(request_id: str | None, try_again: TryAgain) -> SchedulerError:
     """Builds the `__cause__` for a CancelledError or KeyboardInterrupt that interrupts a call."""
     message = "the call was cancelled by its caller"
     if request_id is not None:
@@ -90,9 +90,7 @@ def parse_status(status: Mapping[str, Any]) -> SchedulerError:
     return error
 
 
-def choose_final_error(
-    last: SchedulerError, maybe_done: Optional[SchedulerError]
-) -> SchedulerError:
+def choose_final_error(last: SchedulerError, maybe_done: SchedulerError | None) -> SchedulerError:
     """Chooses the error to raise when the client stops retrying.
 
     `maybe_done` is the error of an earlier try that may have applied the write. In that case the

@@ -3,7 +3,7 @@
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
-from typing import Optional, TypedDict, Union
+from typing import TypedDict
 
 from schedd import models
 
@@ -13,7 +13,7 @@ class TemplateFields(TypedDict, total=False):
 
     queue: str
     """As in Task."""
-    webhook: Union[str, models.WebhookTarget]
+    webhook: str | models.WebhookTarget
     """The target is one of `webhook`, `worker` and `message`. A string is a URL."""
     worker: str
     """The name of a worker's handler."""
@@ -30,12 +30,12 @@ class TemplateFields(TypedDict, total=False):
     key."""
     metadata: Mapping[str, str]
     """As in Task."""
-    retry: Optional[models.RetryPolicy]
+    retry: models.RetryPolicy | None
     """As in Task."""
-    start_deadline: Optional[timedelta]
+    start_deadline: timedelta | None
     """The start deadline, as in Task. It counts from the nominal time plus jitter, even for a run
     that is caught up or buffered."""
-    attempt_timeout: Optional[timedelta]
+    attempt_timeout: timedelta | None
     """As in Task."""
     delivery_guarantee: models.DeliveryGuarantee
     """As in Task."""
@@ -43,7 +43,7 @@ class TemplateFields(TypedDict, total=False):
     """As in Task."""
     concurrency_key: str
     """As in Task."""
-    fairness: Optional[models.Fairness]
+    fairness: models.Fairness | None
     """As in Task."""
 
 
@@ -54,7 +54,7 @@ class TaskChanges(TypedDict, total=False):
     """The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
     The default is `default`. A queue that does not exist is an error, unless the namespace creates
     queues on use."""
-    webhook: Union[str, models.WebhookTarget]
+    webhook: str | models.WebhookTarget
     """The target is one of `webhook`, `worker` and `message`. A string is a URL."""
     worker: str
     """The name of a worker's handler."""
@@ -65,7 +65,7 @@ class TaskChanges(TypedDict, total=False):
     content_type: str
     """Media type of the payload. The default is `application/json` if the payload is JSON. At most
     255 characters."""
-    at: Optional[datetime]
+    at: datetime | None
     """When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
     neither this nor `delay` is set. The time is rounded up to a millisecond, so that the task is
     never early."""
@@ -78,21 +78,21 @@ class TaskChanges(TypedDict, total=False):
     metadata: Mapping[str, str]
     """Data that is stored with the task and given to workers, but is not searchable. At most 64;
     keys at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this."""
-    retry: Optional[models.RetryPolicy]
+    retry: models.RetryPolicy | None
     """How failed attempts are retried. The FULL view shows the effective policy, with inherited
     values filled in."""
-    start_deadline: Optional[timedelta]
+    start_deadline: timedelta | None
     """The task is EXPIRED if it has not started this long after it was due. If unset, it is the
     queue's, which is by default never. The range is 1 second to 366 days."""
-    attempt_timeout: Optional[timedelta]
+    attempt_timeout: timedelta | None
     """How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds.
     It can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers."""
     delivery_guarantee: models.DeliveryGuarantee
     """Whether an attempt may be repeated. The default is AT_LEAST_ONCE."""
-    jitter: Optional[models.Jitter]
+    jitter: models.Jitter | None
     """Delays the task by an offset within a window. The default is the queue's jitter. The offset
     is chosen on creation, and `next_attempt_time` includes it."""
-    retention: Optional[timedelta]
+    retention: timedelta | None
     """How long the task is kept after it has finished, from 1 minute to 366 days. The default is
     the queue's retention. The minimum ensures that a request which is retried after a lost response
     still finds the task."""
@@ -101,10 +101,10 @@ class TaskChanges(TypedDict, total=False):
     concurrency_key: str
     """Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
     bytes. Empty means only the queue's limits."""
-    fairness: Optional[models.Fairness]
+    fairness: models.Fairness | None
     """The key and weight by which the task shares its queue's capacity with others. Unset means the
     concurrency key is also the fairness key, with weight 1."""
-    delay: Optional[timedelta]
+    delay: timedelta | None
     """Makes the task due this long after the server receives the request, instead of at `at`. 0 to
     10 years."""
 
@@ -112,14 +112,14 @@ class TaskChanges(TypedDict, total=False):
 class TaskFields(TaskChanges, total=False):
     """The fields of a new task."""
 
-    task_id: Optional[str]
+    task_id: str | None
     """The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
     characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
     derives that from `request_id`, if given, so that a retry gets the same id. Ids that the server
     makes may have an `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. With a
     prefix or a suffix, such an id is a valid id for a new task, up to 230 characters in all. A
     deleted task with a dedupe or ordering key may be created again with the id that it had."""
-    dedupe: Optional[models.Dedupe]
+    dedupe: models.Dedupe | None
     """Prevents a second task with the same key. If unset, only `task_id` makes the task unique. The
     key stays in the queue in which the task was created, even if the task moves."""
     ordering_key: str
@@ -128,7 +128,7 @@ class TaskFields(TaskChanges, total=False):
     later ones until it has ended. With an ordering key there is no jitter, and the queue cannot be
     changed. `task_id` must be empty, because the server chooses an id that belongs to the key's
     shard."""
-    trace_context: Optional[models.TraceContext]
+    trace_context: models.TraceContext | None
     """Default: OpenTelemetry's active span."""
     if_exists: models.IfExists
     """What a creation does if a task with this `task_id` exists. The default is FAIL."""
@@ -137,14 +137,14 @@ class TaskFields(TaskChanges, total=False):
 class TimeFields(TypedDict, total=False):
     """When a schedule runs."""
 
-    cron: Union[Sequence[str], str]
+    cron: Sequence[str] | str
     """Cron expressions: 5 fields, 6 with seconds first, or 7 with the year last; `@hourly` and the
     other aliases; names, ranges, steps, lists, `L`, `#`, `H` (a hash of the schedule's id). Day of
     month and day of week together mean OR, as in Vixie cron, unless one begins with `*`. At most 16
     of at most 256 characters."""
-    every: Union[Sequence[models.IntervalSpec], models.IntervalSpec, timedelta]
+    every: Sequence[models.IntervalSpec] | models.IntervalSpec | timedelta
     """Fixed intervals. At most 16."""
-    rrule: Union[Sequence[str], str]
+    rrule: Sequence[str] | str
     """RFC 5545 recurrence rules, without `DTSTART`. At most 16 of at most 512 characters."""
     times: Sequence[datetime]
     """Single times. At most 1000."""
@@ -154,9 +154,9 @@ class TimeFields(TypedDict, total=False):
     """Single times to exclude. At most 1000."""
     calendars: Sequence[models.CalendarUse]
     """Calendars of the namespace that exclude, select or move days. At most 16."""
-    start_time: Optional[datetime]
+    start_time: datetime | None
     """The earliest possible time. The default is the time of creation."""
-    end_time: Optional[datetime]
+    end_time: datetime | None
     """Last possible time, included. Unset means no end."""
     time_zone: str
     """The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
@@ -193,19 +193,19 @@ class ScheduleFields(TimeFields, total=False):
     buffer_limit: int
     """The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
     10,000."""
-    catchup: Optional[models.CatchupPolicy]
+    catchup: models.CatchupPolicy | None
     """How occurrences are handled that were missed through downtime or overload (not through a
     pause)."""
-    jitter: Optional[models.Jitter]
+    jitter: models.Jitter | None
     """Moves each run within a window; the nominal time stays. The default is the queue's."""
     max_runs: int
     """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
     means no bound."""
-    pause_policy: Optional[models.PausePolicy]
+    pause_policy: models.PausePolicy | None
     """When the schedule pauses itself after failures."""
-    completion: Optional[models.CompletionPolicy]
+    completion: models.CompletionPolicy | None
     """What happens to the schedule after it has ended."""
-    retention: Optional[models.RetentionPolicy]
+    retention: models.RetentionPolicy | None
     """How long the schedule's finished tasks are kept. The default is the queue's."""
     initial_pause_reason: str
     """If this is set on creation, the schedule starts PAUSED with this reason. Afterwards use
@@ -222,32 +222,32 @@ class QueueFields(TypedDict, total=False):
     """A human-readable description. At most 1024 characters."""
     labels: Mapping[str, str]
     """Labels by which queues can be found. The limits are the same as in Task."""
-    rate_limit: Optional[models.RateLimit]
+    rate_limit: models.RateLimit | None
     """The rate and concurrency limits of the queue as a whole."""
-    default_key_limit: Optional[models.RateLimit]
+    default_key_limit: models.RateLimit | None
     """The limits of each concurrency key that has none of its own (see SetKeyLimit)."""
-    retry: Optional[models.RetryPolicy]
+    retry: models.RetryPolicy | None
     """The default retry policy of the queue's tasks."""
-    attempt_timeout: Optional[timedelta]
+    attempt_timeout: timedelta | None
     """The default attempt timeout of the queue's tasks."""
-    start_deadline: Optional[timedelta]
+    start_deadline: timedelta | None
     """The default start deadline of the queue's tasks."""
-    jitter: Optional[models.Jitter]
+    jitter: models.Jitter | None
     """The default jitter of the queue's tasks."""
-    retention: Optional[models.RetentionPolicy]
+    retention: models.RetentionPolicy | None
     """How long the queue keeps its finished tasks."""
-    dead_letter_policy: Optional[models.DeadLetterPolicy]
+    dead_letter_policy: models.DeadLetterPolicy | None
     """How the queue keeps its FAILED tasks, the dead letters."""
-    slow_start: Optional[timedelta]
+    slow_start: timedelta | None
     """After a pause or an idle time, the rate rises from a tenth of the limit to the full limit
     over this time. The default is 10 seconds. The range is 0 to 1 hour."""
     max_tasks: int
     """The maximum number of PENDING, READY and RETRYING tasks. Further tasks are refused with
     RESOURCE_EXHAUSTED. 0 means the namespace's bound."""
-    priority_aging: Optional[timedelta]
+    priority_aging: timedelta | None
     """How long a READY task waits until its priority counts one higher. The default is 60 seconds.
     The range is 1 second to 24 hours."""
-    overdue_after: Optional[timedelta]
+    overdue_after: timedelta | None
     """A task that has been due for longer than this, for any reason, raises the event TASK_OVERDUE.
     The event is not repeated until the queue has had no overdue task in between. Unset means never.
     The range is 1 second to 366 days."""
@@ -264,13 +264,13 @@ class Overrides(TypedDict, total=False):
     """Metadata to add. It overrides entries with the same key."""
     queue: str
     """If set, replaces the queue."""
-    priority: Optional[int]
+    priority: int | None
     """If set, replaces the priority. It can be 0 to 9."""
-    attempt_timeout: Optional[timedelta]
+    attempt_timeout: timedelta | None
     """If set, replaces the timeout of an attempt."""
-    retry: Optional[models.RetryPolicy]
+    retry: models.RetryPolicy | None
     """The fields that are set replace those of the retry policy, and the others stay."""
-    webhook: Union[str, models.WebhookTarget]
+    webhook: str | models.WebhookTarget
     """The target is one of `webhook`, `worker` and `message`. A string is a URL."""
     worker: str
     """The name of a worker's handler."""

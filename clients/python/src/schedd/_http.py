@@ -7,7 +7,7 @@ time of a request.
 import re
 import ssl
 from collections.abc import Generator, Mapping
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 HEAD_BYTES_MAX = 64 * 1024
 BODY_BYTES_MAX = 64 * 1024 * 1024
@@ -47,9 +47,9 @@ class NoAnswer(Exception):
     """An exchange ended without a response."""
 
     def __init__(self, cause: BaseException, *, was_sent: bool) -> None:
-        super().__init__(str(cause) or type(cause).__name__)
         self.was_sent = was_sent
         self.is_timeout = isinstance(cause, TimeoutError)
+        super().__init__(str(cause) or ("timed out" if self.is_timeout else type(cause).__name__))
         self._cause = cause
 
     def explain(self, endpoint: Endpoint) -> str:
@@ -100,7 +100,7 @@ class ResponseParser:
         self._is_closed = self._has_data = False
         self._steps = self._read_response()
 
-    def feed(self, data: bytes) -> Optional[HttpResponse]:
+    def feed(self, data: bytes) -> HttpResponse | None:
         """Consumes received bytes, or b"" at the end. Returns the response once it is complete."""
         self._buffer += data
         self._is_closed = not data

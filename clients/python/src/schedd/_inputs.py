@@ -3,7 +3,7 @@
 import re
 from collections.abc import Mapping
 from datetime import timedelta
-from typing import Any, Optional
+from typing import Any
 
 from schedd import models
 from schedd._content import encode_content
@@ -43,7 +43,7 @@ def encode_task(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Jso
 
 # Encodes the fields that a caller replaces when it redrives a failed task or triggers a schedule by
 # hand. Returns None if there are none.
-def encode_overrides(fields: Mapping[str, Any]) -> Optional[Json]:
+def encode_overrides(fields: Mapping[str, Any]) -> Json | None:
     json = encode_task(Overrides, fields)
     payload = fields.get("payload")
     # If no content type is sent, the server keeps the one of the original task, as long as the new

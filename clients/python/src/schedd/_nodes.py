@@ -5,7 +5,6 @@ import re
 import ssl
 import threading
 from collections.abc import Sequence
-from typing import Optional, Union
 from urllib.parse import urlsplit
 
 from schedd._blocking import Transport
@@ -23,7 +22,7 @@ class Nodes:
     """The cluster's endpoints. Any node can forward a call, so no shard map is needed."""
 
     def __init__(
-        self, endpoints: Union[str, Sequence[str]], tls: Union[bool, ssl.SSLContext, TlsFiles]
+        self, endpoints: str | Sequence[str], tls: bool | ssl.SSLContext | TlsFiles
     ) -> None:
         if not isinstance(tls, (bool, ssl.SSLContext, TlsFiles)):
             raise invalid_argument("tls", "give True, TlsFiles(authority=...) or an ssl.SSLContext")
@@ -57,7 +56,7 @@ class Nodes:
         self._start_due_probes()
         return self.current
 
-    def _find_next(self, after: Endpoint) -> Optional[Endpoint]:
+    def _find_next(self, after: Endpoint) -> Endpoint | None:
         at = self._all.index(after) + 1
         in_turn = self._all[at:] + self._all[:at]
         return next((one for one in in_turn if one not in self._avoided), None)
@@ -106,7 +105,7 @@ def _parse_endpoint(text: str, is_tls: bool) -> Endpoint:
         url = urlsplit(text if "://" in text else f"//{text}")
         port = url.port or {"http": 80, "https": 443}[url.scheme]
         host = (url.hostname or "").encode("idna").decode()
-    except (AttributeError, KeyError, ValueError):
+    except AttributeError, KeyError, ValueError:
         raise wrong from None
     has_more = url.username is not None or url.path.strip("/") or url.query
     if has_more or url.scheme not in ("", "http", "https") or not re.fullmatch(r"[\w.:-]+", host):

@@ -9,7 +9,7 @@ import re
 import uuid
 from collections.abc import Collection, Mapping
 from datetime import datetime, timedelta
-from typing import Any, Optional
+from typing import Any
 
 from schedd import models
 from schedd._batch import encode_new_task
@@ -67,7 +67,7 @@ class PayloadLimit:
                 self._accepted_bytes = len(payload)
 
 
-def build_row(fields: TaskFields, namespace: Optional[str], prefix: str) -> Json:
+def build_row(fields: TaskFields, namespace: str | None, prefix: str) -> Json:
     """Builds a row. It checks what `create` would, and the mistakes a node most often refuses."""
     wire = without_unset(encode_new_task(fields, prefix))
     _check(fields, wire, prefix)

@@ -1,8 +1,8 @@
 """Defines the exceptions that a handler may raise, and builds the reports that end an attempt."""
 
 from collections.abc import Mapping
-from datetime import datetime, timedelta, timezone
-from typing import Literal, NamedTuple, Optional, Union
+from datetime import UTC, datetime, timedelta
+from typing import Literal, NamedTuple
 
 from schedd._content import Content, truncate_text
 from schedd._durations import Duration, parse_duration
@@ -54,7 +54,7 @@ class RetryAfter(Exception):
         delay: Duration,
         message: str = _RETRY_MESSAGE,
         *,
-        arguments: Optional[Mapping[str, object]] = None,
+        arguments: Mapping[str, object] | None = None,
     ) -> None:
         super().__init__(message)
         if arguments is not None and not isinstance(arguments, Mapping):
@@ -67,7 +67,7 @@ class RetryAfter(Exception):
 class Snooze(Exception):
     """Postpones the task by 1 second to 366 days, without using up an attempt."""
 
-    def __init__(self, until: Union[Duration, datetime], *, reset_attempts: bool = False) -> None:
+    def __init__(self, until: Duration | datetime, *, reset_attempts: bool = False) -> None:
         super().__init__("the task is put off")
         self.until = parse_duration(until, "until") if isinstance(until, str) else until
         encode(datetime if isinstance(until, datetime) else timedelta, self.until, "until")
@@ -94,7 +94,7 @@ class Outcome(NamedTuple):
 
     verb: Literal["complete", "fail", "snooze", "release"]
     fields: Json
-    wait: Optional[timedelta] = None
+    wait: timedelta | None = None
     """The retry or snooze delay that `fields` requests."""
 
     @property
@@ -111,15 +111,15 @@ def build_success(result: Content, *, accept_late: bool = False) -> Outcome:
     return Outcome("complete", {"completed": fields})
 
 
-def build_snooze(until: Union[timedelta, datetime], reset_attempts: bool) -> Outcome:
+def build_snooze(until: timedelta | datetime, reset_attempts: bool) -> Outcome:
     name, hint = ("until", datetime) if isinstance(until, datetime) else ("delay", timedelta)
     fields = {name: encode(hint, until, "until"), "resetAttempts": reset_attempts}
-    wait = until - datetime.now(timezone.utc) if isinstance(until, datetime) else until
+    wait = until - datetime.now(UTC) if isinstance(until, datetime) else until
     return Outcome("snooze", {"snoozed": fields}, wait)
 
 
 def convert_error_to_outcome(
-    error: BaseException, cause: Optional[AbortCause], verdict: Optional[Verdict] = None
+    error: BaseException, cause: AbortCause | None, verdict: Verdict | None = None
 ) -> Outcome:
     """Builds the report for an exception. `cause` is set if the attempt was aborted."""
     if isinstance(error, Suspension):
@@ -164,6 +164,6 @@ def build_abandoned_outcome(lease_ttl: timedelta) -> Outcome:
     return build_failure({"message": message, "interrupted": True}, lease_ttl)
 
 
-def build_failure(failed: Json, wait: Optional[timedelta]) -> Outcome:
+def build_failure(failed: Json, wait: timedelta | None) -> Outcome:
     retry_after = encode(timedelta, wait, "delay")
     return Outcome("fail", {"failed": {**failed, "retryAfter": retry_after}}, wait)

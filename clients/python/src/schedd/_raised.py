@@ -23,17 +23,12 @@ def format_message(error: BaseException, depth: int = NESTING_MAX) -> str:
 
 
 def list_grouped(error: BaseException) -> tuple[BaseException, ...]:
-    """Returns the members of an ExceptionGroup, or of its backport."""
-    try:
-        members = getattr(error, "exceptions", None)
-    except Exception:
-        return ()
-    return members if isinstance(members, tuple) else ()
+    return error.exceptions if isinstance(error, BaseExceptionGroup) else ()
 
 
 def format_stack(error: BaseException) -> str:
     try:
-        return "".join(traceback.format_exception(type(error), error, error.__traceback__))
+        return "".join(traceback.format_exception(error))
     except Exception:
         # `traceback` reads optional attributes, for which a custom `__getattr__` may raise.
         frames = "".join(traceback.format_tb(error.__traceback__))

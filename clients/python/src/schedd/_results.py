@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from schedd._errors import SchedulerError
 from schedd.models import InFlightAttempt, LogLine, Schedule, Task, TaskState
@@ -31,7 +31,7 @@ class BatchResult:
 
     task_id: str = ""
     existing: bool = False
-    error: Optional[SchedulerError] = None
+    error: SchedulerError | None = None
     """Why the task was not created. To retry it, pass the error's `request_id` to `create`."""
 
 
@@ -41,7 +41,7 @@ class ScheduleBatchResult:
 
     schedule_id: str = ""
     existing: bool = False
-    error: Optional[SchedulerError] = None
+    error: SchedulerError | None = None
     """Why the schedule was not created. To retry it, pass the error's `request_id` to `create`."""
 
 
@@ -50,7 +50,7 @@ class TaskChange:
     """A task after a change."""
 
     task: Task
-    in_flight_attempt: Optional[InFlightAttempt] = None
+    in_flight_attempt: InFlightAttempt | None = None
     """An attempt that began before the change, and may still reach its target."""
 
 
@@ -85,7 +85,7 @@ class TaskUpdate:
         return self.task.state
 
     @property
-    def progress(self) -> Optional[Progress]:
+    def progress(self) -> Progress | None:
         """The progress of the running attempt, if it has reported any."""
         attempt = self.task.in_flight_attempt or InFlightAttempt()
         progress = Progress(attempt.done, attempt.total, attempt.progress)

@@ -9,7 +9,6 @@ import json
 import random
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Optional
 from urllib.parse import quote, urlencode
 
 from schedd._clock import monotonic
@@ -37,7 +36,7 @@ class Call:
     path: str
     fields: Json
     is_write: bool = False
-    request_id: Optional[str] = None
+    request_id: str | None = None
     wait: float = 0
     """The seconds for which the node may hold a long poll. They are added to the timeouts."""
 
@@ -109,7 +108,7 @@ class Retries:
         self._try_began = monotonic()
         self._failed_count = 0
         self._timeout_count = 0
-        self.maybe_done: Optional[SchedulerError] = None
+        self.maybe_done: SchedulerError | None = None
         self.endpoint = settings.nodes.pick_first()
         self.is_wanted = True
         """If false, the call is retried only to learn whether an earlier try was applied."""
@@ -145,7 +144,7 @@ class Retries:
             raise choose_final_error(error, self.maybe_done) from error.__cause__
         return seconds
 
-    def next_wait(self, at_least: timedelta) -> Optional[float]:
+    def next_wait(self, at_least: timedelta) -> float | None:
         """Counts a failed try and returns the backoff, or None if tries or time are used up."""
         backoff = self._settings.backoff
         growth = backoff.multiplier ** min(self._failed_count, 64)

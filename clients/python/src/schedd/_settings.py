@@ -6,7 +6,7 @@ import ssl
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
-from typing import Any, Optional, Union
+from typing import Any
 
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._nodes import Nodes
@@ -14,8 +14,8 @@ from schedd._tls import EnvironmentAuthority, TlsFiles
 from schedd._warnings import OnWarning
 from schedd._wire import encode
 
-ApiKey = Union[str, Callable[[], str], None]
-Tls = Union[bool, ssl.SSLContext, TlsFiles]
+ApiKey = str | Callable[[], str] | None
+Tls = bool | ssl.SSLContext | TlsFiles
 
 TIMEOUT_MAX = timedelta(days=1)
 
@@ -28,7 +28,7 @@ class Backoff:
     """The upper bound of the first wait, which is random."""
     longest: timedelta = timedelta(seconds=1)
     multiplier: float = 2
-    max_tries: Optional[int] = None
+    max_tries: int | None = None
     """The maximum number of tries, including the first. By default only the timeout ends a call."""
 
     def __post_init__(self) -> None:

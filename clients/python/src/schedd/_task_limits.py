@@ -7,7 +7,7 @@ to roll the data back. The limits are those of proto/limits.ts.
 import re
 from collections.abc import Mapping
 from datetime import datetime, timedelta
-from typing import Any, Optional
+from typing import Any
 
 from schedd._errors import invalid_argument
 from schedd.models import RetryPolicy
@@ -16,7 +16,7 @@ SECOND, MINUTE, DAY = timedelta(seconds=1), timedelta(minutes=1), timedelta(days
 YEAR, HORIZON = 366 * DAY, 3653 * DAY
 
 
-def check_limits(fields: Mapping[str, Any], now: Optional[datetime]) -> None:
+def check_limits(fields: Mapping[str, Any], now: datetime | None) -> None:
     """Raises INVALID_ARGUMENT for a worker's task. `now` is None under a test clock."""
     _check_span("timeout", fields.get("attempt_timeout"), SECOND, DAY)
     _check_span("start_deadline", fields.get("start_deadline"), SECOND, YEAR)
@@ -63,7 +63,7 @@ def _check_count(name: str, count: int, count_max: int, unit: str) -> None:
         raise invalid_argument(name, f"has {count} {unit}, and at most {count_max} are allowed")
 
 
-def _check_span(name: str, span: Optional[timedelta], low: timedelta, high: timedelta) -> None:
+def _check_span(name: str, span: timedelta | None, low: timedelta, high: timedelta) -> None:
     # A node rounds up to milliseconds.
     if span is not None and not low - timedelta(milliseconds=1) < span <= high:
         bounds = f"{low.total_seconds():g}s to {high.days}d"

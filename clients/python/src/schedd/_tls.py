@@ -5,7 +5,6 @@ import re
 import ssl
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Optional, Union
 
 from schedd._clock import monotonic
 from schedd._errors import invalid_argument
@@ -14,18 +13,18 @@ from schedd._warnings import OnWarning, SchedulerWarning, report_warning
 # Calls look at the files at most this often. No thread does, so an idle client does nothing.
 REREAD_SECONDS = 1.0
 
-FilePath = Union[str, "os.PathLike[str]"]
+FilePath = str | os.PathLike[str]
 
 
 @dataclass(frozen=True)
 class TlsFiles:
     """The paths of PEM files. A client follows changes to them, so they can be replaced."""
 
-    authority: Optional[FilePath] = None
+    authority: FilePath | None = None
     """The cluster's CA, which is then the only one that is trusted. The default is the system's."""
-    certificate: Optional[FilePath] = None
+    certificate: FilePath | None = None
     """The client certificate for mutual TLS."""
-    key: Optional[FilePath] = None
+    key: FilePath | None = None
     """The certificate's private key, unless the certificate's file has it too."""
 
 
@@ -37,8 +36,8 @@ class EnvironmentAuthority(TlsFiles):
 class TlsContext:
     """Threads share it without a lock, which a fork could leave locked. A race costs one read."""
 
-    def __init__(self, tls: Union[bool, ssl.SSLContext, TlsFiles]) -> None:
-        self._contents: Optional[list[bytes]] = None
+    def __init__(self, tls: bool | ssl.SSLContext | TlsFiles) -> None:
+        self._contents: list[bytes] | None = None
         self._read_at = monotonic()
         self._last_problem = ""
         if not isinstance(tls, TlsFiles):
@@ -68,7 +67,7 @@ class TlsContext:
         try:
             contents = self._read()
             if contents != self._contents:
-                for path, pem in zip(filter(None, self._paths), contents):
+                for path, pem in zip(filter(None, self._paths), contents, strict=False):
                     _check_whole(path, pem)
                 self.current, self._contents = _build_context(*self._paths), contents
             self._last_problem = ""
@@ -89,7 +88,7 @@ def _check_whole(path: str, pem: bytes) -> None:
 
 
 def _build_context(
-    authority: Optional[str], certificate: Optional[str], key: Optional[str]
+    authority: str | None, certificate: str | None, key: str | None
 ) -> ssl.SSLContext:
     try:
         context = ssl.create_default_context(cafile=authority)

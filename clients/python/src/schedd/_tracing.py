@@ -3,7 +3,6 @@
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Optional, Union
 
 TRACESTATE_CHARS_MAX = 512
 
@@ -14,7 +13,7 @@ def _is_tracing() -> bool:
     return "opentelemetry.trace" in sys.modules
 
 
-def active_trace_context() -> Optional[dict[str, str]]:
+def active_trace_context() -> dict[str, str] | None:
     """Returns the W3C trace context of the active span, in the form of a task's JSON."""
     if not _is_tracing():
         return None
@@ -33,7 +32,7 @@ def active_trace_context() -> Optional[dict[str, str]]:
 def process_span(
     name: str,
     carrier: Mapping[str, str],
-    attributes: Mapping[str, Union[str, int]],
+    attributes: Mapping[str, str | int],
     harmless: tuple[type[Exception], ...] = (),
 ) -> Iterator[None]:
     """Runs a handler in a child span of its attempt. `harmless` exceptions are not span errors."""

@@ -9,16 +9,14 @@ import difflib
 import functools
 import math
 import re
-import sys
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Context, Decimal
-from typing import Annotated, Any, TypeVar, Union, cast, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, Union, cast, get_args, get_origin, get_type_hints
 
 from schedd._errors import SchedulerError, invalid_argument, parse_status
 
 Json = dict[str, Any]
-T = TypeVar("T")
 
 _EXAMPLES = {
     "datetime": "a datetime with a time zone, such as datetime.now(timezone.utc)",
@@ -94,7 +92,7 @@ def _encode_plain(hint: type, value: Any, name: str) -> Any:
     if isinstance(value, datetime):
         if value.utcoffset() is None:
             raise invalid_argument(name, f"has no time zone: give {_EXAMPLES['datetime']}")
-        return value.astimezone(timezone.utc).isoformat().replace("+00:00", "Z")
+        return value.astimezone(UTC).isoformat().replace("+00:00", "Z")
     if isinstance(value, timedelta):
         microseconds = value // timedelta(microseconds=1)
         whole, fraction = divmod(abs(microseconds), 10**6)
@@ -109,7 +107,7 @@ def _wrong_type(name: str, wanted: str, value: object) -> SchedulerError:
     return invalid_argument(name, f"must be {wanted}, not {type(value).__name__}")
 
 
-def decode(shape: type[T], json: object) -> T:
+def decode[T](shape: type[T], json: object) -> T:
     """Decodes a response. It tolerates the unknown fields and enum values of a newer server."""
     try:
         return cast(T, _build_decoder(shape)(json))
@@ -165,15 +163,13 @@ def _parse_seconds(text: str) -> timedelta:
 
 
 def parse_time(text: str) -> datetime:
-    """Parses RFC 3339. Before Python 3.11, `fromisoformat` refuses `Z` and most fractions."""
-    if sys.version_info < (3, 11):
-        text = re.sub(r"\.(\d+)", lambda fraction: f".{fraction[1][:6]:0<6}", text)
-    return datetime.fromisoformat(text.replace("Z", "+00:00"))
+    """Parses RFC 3339. Digits beyond microseconds are dropped."""
+    return datetime.fromisoformat(text)
 
 
-def to_milliseconds(value: Union[datetime, timedelta]) -> int:
+def to_milliseconds(value: datetime | timedelta) -> int:
     """Converts a duration or a Unix time to milliseconds. It rounds up, so no task runs early."""
-    epoch = datetime(1970, 1, 1, tzinfo=timezone.utc)
+    epoch = datetime(1970, 1, 1, tzinfo=UTC)
     span = value - epoch if isinstance(value, datetime) else value
     return -(-span // timedelta(milliseconds=1))
 

@@ -4,7 +4,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from typing import Annotated, Any, Literal, Optional, TypedDict
+from typing import Annotated, Any, Literal, TypedDict
 
 from schedd._content import decode_content
 from schedd._errors import SchedulerError
@@ -115,15 +115,15 @@ class QueueTarget:
 
     connection: str = ""
     """The name of a connection of the namespace, see ConnectionService."""
-    rabbitmq: Optional[RabbitmqDestination] = None
+    rabbitmq: RabbitmqDestination | None = None
     """RabbitMQ."""
-    nats: Optional[NatsDestination] = None
+    nats: NatsDestination | None = None
     """NATS JetStream."""
-    redis_stream: Optional[RedisStreamDestination] = None
+    redis_stream: RedisStreamDestination | None = None
     """A Redis stream."""
-    kafka: Optional[KafkaDestination] = None
+    kafka: KafkaDestination | None = None
     """Kafka."""
-    sqs: Optional[SqsDestination] = None
+    sqs: SqsDestination | None = None
     """Amazon SQS, or a compatible service."""
     headers: Mapping[str, str] = field(default_factory=dict)
     """Message headers or attributes. At most 64; names at most 128 characters, values at most 4096.
@@ -144,11 +144,11 @@ class WorkerTarget:
 class Target:
     """Where the attempts of a task go. Exactly one kind is set."""
 
-    webhook: Optional[WebhookTarget] = None
+    webhook: WebhookTarget | None = None
     """An HTTP request."""
-    queue: Optional[QueueTarget] = None
+    queue: QueueTarget | None = None
     """A message to a broker."""
-    worker: Optional[WorkerTarget] = None
+    worker: WorkerTarget | None = None
     """A worker that asks for work."""
 
 
@@ -202,7 +202,7 @@ class RetryRule:
     characters."""
     action: RetryAction = "UNSPECIFIED"
     """What to do when a status, a kind of failure or an error type matches."""
-    backoff: Optional[timedelta] = None
+    backoff: timedelta | None = None
     """If set, the task waits this long instead of the computed backoff."""
 
 
@@ -215,7 +215,7 @@ class RetryPolicy:
     """The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
     the value is inherited, and by default only `max_age` limits the attempts. -1 means no limit,
     and requires `max_age`."""
-    max_age: Optional[timedelta] = None
+    max_age: timedelta | None = None
     """How long the task is retried, from 1 second to 366 days. The period normally starts at the
     due time. If the first attempt is late by more than a tenth of `max_age`, the period starts at
     that attempt. If a worker or receiver postpones the task, the period restarts at the new time.
@@ -223,22 +223,22 @@ class RetryPolicy:
     is set, and otherwise 3 days. A schedule's run has another default if the overlap policy makes
     later runs wait for it or skips them: the run is retried until the next run is due, but for at
     least 10 minutes."""
-    min_backoff: Optional[timedelta] = None
+    min_backoff: timedelta | None = None
     """The wait before the second attempt. If unset, it is inherited, and is by default 1 second.
     The range is 100 ms to 24 hours."""
-    max_backoff: Optional[timedelta] = None
+    max_backoff: timedelta | None = None
     """The longest wait between attempts, from `min_backoff` to 7 days. If unset, it is inherited,
     and is by default 10 minutes, or 1 hour if `max_attempts` is set."""
     backoff_multiplier: float = 0.0
     """The factor by which each wait grows, from 1.0 (a constant wait) to 10.0. It is stored with
     two decimal places. If 0, it is inherited, and is by default 2."""
-    jitter: Optional[float] = None
+    jitter: float | None = None
     """How far each wait varies at random, from 0 to 1. With 0.2, the task waits 80 % to 120 % of
     the computed time. It is stored with two decimal places. If unset, it is inherited, and is by
     default 0.2."""
     ignore_retry_after: bool = False
     """If true, ignores `Retry-After` and `task-snooze-until` in the response."""
-    max_retry_after: Optional[timedelta] = None
+    max_retry_after: timedelta | None = None
     """The longest wait that a response may ask for, at most 7 days. If unset, it is inherited, and
     is by default 1 hour. If set, it also limits how long a response may postpone the task with
     `task-snooze-until`. Like `ignore_retry_after`, it protects against receivers that you do not
@@ -283,12 +283,12 @@ class Dedupe:
     """The key: 1 to 200 bytes of UTF-8. It is unique within a namespace and queue or, if the task
     has an ordering key, within that ordering key. `task_id` must be empty, because the server
     chooses an id that belongs to the key's shard."""
-    window: Optional[timedelta] = None
+    window: timedelta | None = None
     """How long the key is held, from the creation on. Unset means until the task is terminal. The
     range is 1 second to 30 days."""
     on_conflict: DedupeConflict = "UNSPECIFIED"
     """What happens when another task is created with the same key."""
-    max_wait: Optional[timedelta] = None
+    max_wait: timedelta | None = None
     """With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset means
     unlimited. The range is 1 second to 30 days."""
     max_count: int = 0
@@ -308,7 +308,7 @@ class Jitter:
     """A delay within a window, which spreads out tasks that would otherwise be due at the same
     moment."""
 
-    max: Optional[timedelta] = None
+    max: timedelta | None = None
     """Length of the window. The time moves later only, by less than this. At most 24 hours."""
     mode: JitterMode = "UNSPECIFIED"
     """How the offset in the window is chosen."""
@@ -332,7 +332,7 @@ class Callback:
 
     events: Sequence[CallbackEvent] = field(default_factory=list)
     """The events that trigger it. At least one."""
-    target: Optional[Target] = None
+    target: Target | None = None
     """Where it goes: a webhook, a broker, or a worker's handler. Its payload is the JSON of an
     Event."""
     consecutive_failures: int = 0
@@ -407,14 +407,14 @@ class InFlightAttempt:
     """The executor's session with the shard."""
     lease_token: int = 0
     """Fencing token: grows with every grant of the task. A result with a lower one is refused."""
-    grant_time: Optional[datetime] = None
+    grant_time: datetime | None = None
     """When it was granted."""
-    start_time: Optional[datetime] = None
+    start_time: datetime | None = None
     """When it began; unset while CLAIMED."""
-    deadline_time: Optional[datetime] = None
+    deadline_time: datetime | None = None
     """When the attempt times out. If its handler is still running after that, when the task stops
     waiting for it."""
-    lease_expire_time: Optional[datetime] = None
+    lease_expire_time: datetime | None = None
     """When the lease runs out, unless the executor's session renews it."""
     cancel_requested: bool = False
     """The task was cancelled or changed. A cancelled task shows its attempt until the worker has
@@ -425,10 +425,10 @@ class InFlightAttempt:
     """How much of the work is done, in a unit that the worker chooses."""
     total: float = 0.0
     """How much work there is in total, or 0 if that is not known."""
-    earlier_target: Optional[Target] = None
+    earlier_target: Target | None = None
     """Where it was sent, without the headers. It is set only if the task's target has changed
     since."""
-    payload_replace_time: Optional[datetime] = None
+    payload_replace_time: datetime | None = None
     """When the payload that it carried was replaced. It is unset if the attempt carried the task's
     present payload."""
 
@@ -447,7 +447,7 @@ class AttemptError:
     """The type of the error, as the worker names it. At most 128 characters."""
     attempt_number: int = 0
     """The number of the attempt that failed."""
-    time: Optional[datetime] = None
+    time: datetime | None = None
     """When the attempt failed."""
     stack: str = ""
     """The worker's stack trace. At most 8 KiB. Only for listed attempts, in FULL."""
@@ -553,7 +553,7 @@ class TaskResult:
     """Not reported: always empty. A broker's receipt is in `data`, as JSON."""
     attempt_number: int = 0
     """The number of the attempt that returned this result."""
-    time: Optional[datetime] = None
+    time: datetime | None = None
     """When the result was returned."""
 
     def decoded(self) -> Any:
@@ -595,7 +595,7 @@ class GroupProgress:
     """True if no more tasks can be added."""
     tolerated_failures: int = 0
     """How many of the tasks may fail, expire or be cancelled. -1 means any number."""
-    deadline_time: Optional[datetime] = None
+    deadline_time: datetime | None = None
     """When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
     then."""
 
@@ -612,7 +612,7 @@ class StepSummary:
     """How many of them are calls that have not ended."""
     last_name: str = ""
     """The name of the newest step that waits or, if none does, of the last one that has changed."""
-    sleep_end_time: Optional[datetime] = None
+    sleep_end_time: datetime | None = None
     """When that step ends, if it is a sleep. The handler may run before then, for example when a
     sleep that has lost a race ends, and that is the task's `next_attempt_time`."""
     signal_count: int = 0
@@ -620,7 +620,7 @@ class StepSummary:
     awaited_signal: str = ""
     """The name of the newest of those. If several began in the same pass, it is the one that times
     out first."""
-    signal_timeout_time: Optional[datetime] = None
+    signal_timeout_time: datetime | None = None
     """When that wait times out."""
 
 
@@ -644,7 +644,7 @@ class Task:
     """The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
     The default is `default`. A queue that does not exist is an error, unless the namespace creates
     queues on use."""
-    target: Optional[Target] = None
+    target: Target | None = None
     """Where the attempts go."""
     payload: bytes = b""
     """The data that is delivered. At most 256 KiB unless the operator allows more by
@@ -652,11 +652,11 @@ class Task:
     content_type: str = ""
     """Media type of the payload. The default is `application/json` if the payload is JSON. At most
     255 characters."""
-    schedule_time: Optional[datetime] = None
+    schedule_time: datetime | None = None
     """When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
     neither this nor `delay` is set. The time is rounded up to a millisecond, so that the task is
     never early."""
-    delay: Optional[timedelta] = None
+    delay: timedelta | None = None
     """Makes the task due this long after the server receives the request, instead of at
     `schedule_time`. 0 to 10 years."""
     priority: int = 0
@@ -668,24 +668,24 @@ class Task:
     metadata: Mapping[str, str] = field(default_factory=dict)
     """Data that is stored with the task and given to workers, but is not searchable. At most 64;
     keys at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this."""
-    retry_policy: Optional[RetryPolicy] = None
+    retry_policy: RetryPolicy | None = None
     """How failed attempts are retried. The FULL view shows the effective policy, with inherited
     values filled in."""
-    start_deadline: Optional[timedelta] = None
+    start_deadline: timedelta | None = None
     """The task is EXPIRED if it has not started this long after it was due. If unset, it is the
     queue's, which is by default never. The range is 1 second to 366 days."""
-    attempt_timeout: Optional[timedelta] = None
+    attempt_timeout: timedelta | None = None
     """How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds.
     It can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers."""
     delivery_guarantee: DeliveryGuarantee = "UNSPECIFIED"
     """Whether an attempt may be repeated. The default is AT_LEAST_ONCE."""
-    dedupe: Optional[Dedupe] = None
+    dedupe: Dedupe | None = None
     """Prevents a second task with the same key. If unset, only `task_id` makes the task unique. The
     key stays in the queue in which the task was created, even if the task moves."""
-    jitter: Optional[Jitter] = None
+    jitter: Jitter | None = None
     """Delays the task by an offset within a window. The default is the queue's jitter. The offset
     is chosen on creation, and `next_attempt_time` includes it."""
-    retention: Optional[timedelta] = None
+    retention: timedelta | None = None
     """How long the task is kept after it has finished, from 1 minute to 366 days. The default is
     the queue's retention. The minimum ensures that a request which is retried after a lost response
     still finds the task."""
@@ -700,10 +700,10 @@ class Task:
     concurrency_key: str = ""
     """Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
     bytes. Empty means only the queue's limits."""
-    fairness: Optional[Fairness] = None
+    fairness: Fairness | None = None
     """The key and weight by which the task shares its queue's capacity with others. Unset means the
     concurrency key is also the fairness key, with weight 1."""
-    trace_context: Optional[TraceContext] = None
+    trace_context: TraceContext | None = None
     """The caller's trace context, which is sent with every attempt."""
     if_exists: IfExists = "UNSPECIFIED"
     """What a creation does if a task with this `task_id` exists. The default is FAIL."""
@@ -714,30 +714,30 @@ class Task:
     the task has changed since."""
     version: int = 0
     """A number that starts at 1, and grows with every change of the task."""
-    create_time: Optional[datetime] = None
+    create_time: datetime | None = None
     """When the creation was committed."""
-    update_time: Optional[datetime] = None
+    update_time: datetime | None = None
     """When it last changed."""
-    next_attempt_time: Optional[datetime] = None
+    next_attempt_time: datetime | None = None
     """When the next attempt of a PENDING or RETRYING task is due, including jitter, or when a READY
     task became due. It is unset while the task waits for other tasks."""
     attempt_count: int = 0
     """Attempts that were started, the one in flight included; snoozed and released ones are not
     counted."""
-    in_flight_attempt: Optional[InFlightAttempt] = None
+    in_flight_attempt: InFlightAttempt | None = None
     """The attempt in flight, if the task is CLAIMED or RUNNING."""
-    last_error: Optional[AttemptError] = None
+    last_error: AttemptError | None = None
     """The error of the last failed attempt. If the task ended while it was waiting for its host,
     this describes that wait."""
-    start_time: Optional[datetime] = None
+    start_time: datetime | None = None
     """When the first attempt was sent."""
-    end_time: Optional[datetime] = None
+    end_time: datetime | None = None
     """When it became terminal."""
     end_reason: EndReason = "UNSPECIFIED"
     """Why it became terminal."""
     schedule_id: str = ""
     """The schedule it is an occurrence of."""
-    nominal_time: Optional[datetime] = None
+    nominal_time: datetime | None = None
     """The scheduled time that this run represents, without jitter and dispatch delay."""
     trigger_source: TriggerSource = "UNSPECIFIED"
     """The origin of the task."""
@@ -748,14 +748,14 @@ class Task:
     missed_count: int = 0
     """The number of earlier missed occurrences that this run replaces, under the catch-up mode
     ONCE."""
-    first_missed_time: Optional[datetime] = None
+    first_missed_time: datetime | None = None
     """The time of the first of the missed occurrences that this run replaces."""
     blocked_by: Sequence[BlockReason] = field(default_factory=list)
     """The reasons why a READY task is waiting. They are set when one task is read, but not in
     lists."""
-    result: Optional[TaskResult] = None
+    result: TaskResult | None = None
     """What the last attempt of a COMPLETED task returned. Only the FULL view includes this."""
-    expire_time: Optional[datetime] = None
+    expire_time: datetime | None = None
     """When the record will be deleted."""
     shard: int = 0
     """The shard that keeps it."""
@@ -763,15 +763,15 @@ class Task:
     """How often a worker postponed it."""
     redrive_count: int = 0
     """How often it was redriven from the dead letters."""
-    last_start_time: Optional[datetime] = None
+    last_start_time: datetime | None = None
     """When the latest finished attempt was sent. It is unset if that was the first attempt, whose
     time is `start_time`."""
-    parent: Optional[ParentLink] = None
+    parent: ParentLink | None = None
     """The task's place in its group, if it is a child."""
-    awaited: Optional[GroupProgress] = None
+    awaited: GroupProgress | None = None
     """The progress of the tasks that must finish before this one runs: its predecessors if it has
     any, and otherwise its children."""
-    started: Optional[GroupProgress] = None
+    started: GroupProgress | None = None
     """The progress of the children that this task's own attempts have started, which must finish
     before the task ends."""
     event_count: int = 0
@@ -785,7 +785,7 @@ class Task:
     snoozed: bool = False
     """True if the task is between attempts because it has snoozed, sleeps or waits for a call, and
     not because it failed."""
-    steps: Optional[StepSummary] = None
+    steps: StepSummary | None = None
     """A summary of the job's steps. It is unset if the task has stored none."""
 
     def decoded(self) -> Any:
@@ -807,11 +807,11 @@ class IntervalSpec:
     `time_zone`. Any other counts elapsed seconds, and so do days in schedules that version 0.1.0
     defined."""
 
-    every: Optional[timedelta] = None
+    every: timedelta | None = None
     """The length of the interval. The range is 1 second to 366 days."""
     anchor: IntervalAnchor = "UNSPECIFIED"
     """The time from which the intervals are counted."""
-    phase: Optional[timedelta] = None
+    phase: timedelta | None = None
     """An offset that is added to every time. It must be less than `every`."""
 
 
@@ -879,9 +879,9 @@ class ScheduleSpec:
     """Single times to exclude. At most 1000."""
     calendars: Sequence[CalendarUse] = field(default_factory=list)
     """Calendars of the namespace that exclude, select or move days. At most 16."""
-    start_time: Optional[datetime] = None
+    start_time: datetime | None = None
     """The earliest possible time. The default is the time of creation."""
-    end_time: Optional[datetime] = None
+    end_time: datetime | None = None
     """Last possible time, included. Unset means no end."""
     time_zone: str = ""
     """The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
@@ -903,7 +903,7 @@ class TaskTemplate:
 
     queue: str = ""
     """As in Task."""
-    target: Optional[Target] = None
+    target: Target | None = None
     """As in Task."""
     payload: bytes = b""
     """As in Task."""
@@ -916,12 +916,12 @@ class TaskTemplate:
     key."""
     metadata: Mapping[str, str] = field(default_factory=dict)
     """As in Task."""
-    retry_policy: Optional[RetryPolicy] = None
+    retry_policy: RetryPolicy | None = None
     """As in Task."""
-    start_deadline: Optional[timedelta] = None
+    start_deadline: timedelta | None = None
     """The start deadline, as in Task. It counts from the nominal time plus jitter, even for a run
     that is caught up or buffered."""
-    attempt_timeout: Optional[timedelta] = None
+    attempt_timeout: timedelta | None = None
     """As in Task."""
     delivery_guarantee: DeliveryGuarantee = "UNSPECIFIED"
     """As in Task."""
@@ -929,7 +929,7 @@ class TaskTemplate:
     """As in Task."""
     concurrency_key: str = ""
     """As in Task."""
-    fairness: Optional[Fairness] = None
+    fairness: Fairness | None = None
     """As in Task."""
 
     def decoded(self) -> Any:
@@ -962,14 +962,14 @@ class CatchupPolicy:
 
     mode: CatchupMode = "UNSPECIFIED"
     """Which of the missed occurrences run. The default is ONCE."""
-    window: Optional[timedelta] = None
+    window: timedelta | None = None
     """Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
     days. If it is unset or exactly 1 day, the window is 1 day or the time until the next
     occurrence, whichever is longer. A monthly run thus survives an outage of two days."""
     max_catchup_runs: int = 0
     """With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
     The default is 100. At most 10,000."""
-    misfire_grace: Optional[timedelta] = None
+    misfire_grace: timedelta | None = None
     """An occurrence that is later than this counts as missed. Otherwise it simply runs late. The
     default is 60 seconds. The range is 1 second to 1 hour."""
 
@@ -980,7 +980,7 @@ class PausePolicy:
 
     after_consecutive_failures: int = 0
     """The schedule pauses after this many FAILED runs in a row. 0 means never. At most 1000."""
-    resume_after: Optional[timedelta] = None
+    resume_after: timedelta | None = None
     """The schedule resumes after this time, and pauses again at the next failure. If unset, it
     stays paused."""
 
@@ -989,7 +989,7 @@ class PausePolicy:
 class CompletionPolicy:
     """What happens to a schedule that has ended."""
 
-    delete_after: Optional[timedelta] = None
+    delete_after: timedelta | None = None
     """The schedule is deleted this long after its last run has finished. If unset, it is kept for
     ever."""
 
@@ -1000,7 +1000,7 @@ class StateRetention:
 
     state: TaskState = "UNSPECIFIED"
     """A terminal state."""
-    max_age: Optional[timedelta] = None
+    max_age: timedelta | None = None
     """How long tasks in this state are kept. The range is 0 seconds to 366 days."""
 
 
@@ -1009,7 +1009,7 @@ class RetentionPolicy:
     """How long finished tasks are retained. When any bound is reached, the oldest are deleted
     first."""
 
-    max_age: Optional[timedelta] = None
+    max_age: timedelta | None = None
     """How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
     days. The range is 0 seconds to 366 days."""
     max_count: int = 0
@@ -1036,9 +1036,9 @@ class PauseInfo:
     """The reason that the caller gave, or a generated one for an automatic pause."""
     paused_by: str = ""
     """The caller: `key/<key id>`, `user/<subject>`, or `auto`."""
-    pause_time: Optional[datetime] = None
+    pause_time: datetime | None = None
     """When the pause began."""
-    until: Optional[datetime] = None
+    until: datetime | None = None
     """If set, the pause ends automatically at this time."""
 
 
@@ -1058,9 +1058,9 @@ class RunOutcome:
 
     task_id: str = ""
     """The id of the run's task."""
-    nominal_time: Optional[datetime] = None
+    nominal_time: datetime | None = None
     """The time for which the run was scheduled."""
-    end_time: Optional[datetime] = None
+    end_time: datetime | None = None
     """When the run ended."""
     error_message: str = ""
     """Why the run failed. It is empty for a success."""
@@ -1088,9 +1088,9 @@ class ScheduleStats:
     """Occurrences that the overlap policy keeps waiting."""
     running_count: int = 0
     """Runs that have not finished."""
-    last_success: Optional[RunOutcome] = None
+    last_success: RunOutcome | None = None
     """The run that was the last to complete, even if its task is no longer stored."""
-    last_failure: Optional[RunOutcome] = None
+    last_failure: RunOutcome | None = None
     """The run that was the last to fail or expire, even if its task is no longer stored or has been
     redriven since."""
     recovered_count: int = 0
@@ -1119,9 +1119,9 @@ class Schedule:
     metadata: Mapping[str, str] = field(default_factory=dict)
     """Data that is stored with the schedule, but is not searchable. The limits are the same as in
     Task."""
-    spec: Optional[ScheduleSpec] = None
+    spec: ScheduleSpec | None = None
     """The times at which the schedule runs."""
-    task_template: Optional[TaskTemplate] = None
+    task_template: TaskTemplate | None = None
     """The task that each run creates."""
     overlap_policy: OverlapPolicy = "UNSPECIFIED"
     """What happens to an occurrence while earlier runs are unfinished. The default is SKIP."""
@@ -1131,19 +1131,19 @@ class Schedule:
     buffer_limit: int = 0
     """The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
     10,000."""
-    catchup: Optional[CatchupPolicy] = None
+    catchup: CatchupPolicy | None = None
     """How occurrences are handled that were missed through downtime or overload (not through a
     pause)."""
-    jitter: Optional[Jitter] = None
+    jitter: Jitter | None = None
     """Moves each run within a window; the nominal time stays. The default is the queue's."""
     max_runs: int = 0
     """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
     means no bound."""
-    pause_policy: Optional[PausePolicy] = None
+    pause_policy: PausePolicy | None = None
     """When the schedule pauses itself after failures."""
-    completion: Optional[CompletionPolicy] = None
+    completion: CompletionPolicy | None = None
     """What happens to the schedule after it has ended."""
-    retention: Optional[RetentionPolicy] = None
+    retention: RetentionPolicy | None = None
     """How long the schedule's finished tasks are kept. The default is the queue's."""
     initial_pause_reason: str = ""
     """If this is set on creation, the schedule starts PAUSED with this reason. Afterwards use
@@ -1158,17 +1158,17 @@ class Schedule:
     not with every run."""
     version: int = 0
     """A number that starts at 1, and grows whenever the etag changes."""
-    create_time: Optional[datetime] = None
+    create_time: datetime | None = None
     """When the creation was committed."""
-    update_time: Optional[datetime] = None
+    update_time: datetime | None = None
     """When the definition or the pause last changed."""
-    pause: Optional[PauseInfo] = None
+    pause: PauseInfo | None = None
     """If the state is PAUSED: why, by whom and until when."""
     next_times: Sequence[datetime] = field(default_factory=list)
     """The next nominal times, without jitter: at most 10, or one in the BASIC view."""
-    next_run_time: Optional[datetime] = None
+    next_run_time: datetime | None = None
     """When the next run is due, jitter included."""
-    last_nominal_time: Optional[datetime] = None
+    last_nominal_time: datetime | None = None
     """The nominal time of the newest occurrence."""
     last_task_id: str = ""
     """The newest occurrence's task."""
@@ -1178,13 +1178,13 @@ class Schedule:
     """Runs left until `max_runs`; 0 without a bound."""
     running_task_ids: Sequence[str] = field(default_factory=list)
     """Tasks not terminal yet, at most 100. Only the FULL view includes this."""
-    stats: Optional[ScheduleStats] = None
+    stats: ScheduleStats | None = None
     """Counters since creation."""
     tzdata_version: str = ""
     """The version of the time zone data the next times were computed with."""
     shard: int = 0
     """The shard that keeps it."""
-    expire_time: Optional[datetime] = None
+    expire_time: datetime | None = None
     """When the record will be deleted, after its end."""
     spec_summary: str = ""
     """Its times in words, as ExplainSchedule gives them."""
@@ -1215,7 +1215,7 @@ DeadLetterOverflow = Annotated[Literal[
 class DeadLetterPolicy:
     """How a queue keeps its FAILED tasks."""
 
-    retention: Optional[timedelta] = None
+    retention: timedelta | None = None
     """How long dead letters are kept. By default the queue's retention applies. The range is 0
     seconds to 366 days."""
     max_count: int = 0
@@ -1243,11 +1243,11 @@ class HostDelay:
     connection."""
     reason: BlockReason = "UNSPECIFIED"
     """Why the tasks wait: CIRCUIT_OPEN, HOST_THROTTLED or HOST_BUSY."""
-    next_try_time: Optional[datetime] = None
+    next_try_time: datetime | None = None
     """When the next probe is sent; unset means as soon as another attempt there ends."""
     ready_count: int = 0
     """Tasks that wait for it."""
-    since_time: Optional[datetime] = None
+    since_time: datetime | None = None
     """Since when the host has not answered (CIRCUIT_OPEN), or has signalled overload
     (HOST_THROTTLED)."""
 
@@ -1266,16 +1266,16 @@ class QueueStats:
     """Tasks between attempts."""
     dead_letter_count: int = 0
     """Dead letters."""
-    oldest_ready_time: Optional[datetime] = None
+    oldest_ready_time: datetime | None = None
     """When the oldest READY task was due; unset if there is none."""
     dispatch_rate: float = 0.0
     """Attempts started per second, over the last minute."""
     failure_rate: float = 0.0
     """Attempts that failed per second, over the last minute."""
-    latency_p50: Optional[timedelta] = None
+    latency_p50: timedelta | None = None
     """The median delay from an attempt's due time until it was sent, over the last minute. This and
     the next field are estimated from a histogram."""
-    latency_p99: Optional[timedelta] = None
+    latency_p99: timedelta | None = None
     """The 99th percentile of the delay from an attempt's due time until it was sent, over the last
     minute."""
     blocked_by: Sequence[BlockReason] = field(default_factory=list)
@@ -1309,32 +1309,32 @@ class Queue:
     """A human-readable description. At most 1024 characters."""
     labels: Mapping[str, str] = field(default_factory=dict)
     """Labels by which queues can be found. The limits are the same as in Task."""
-    rate_limit: Optional[RateLimit] = None
+    rate_limit: RateLimit | None = None
     """The rate and concurrency limits of the queue as a whole."""
-    default_key_limit: Optional[RateLimit] = None
+    default_key_limit: RateLimit | None = None
     """The limits of each concurrency key that has none of its own (see SetKeyLimit)."""
-    retry_policy: Optional[RetryPolicy] = None
+    retry_policy: RetryPolicy | None = None
     """The default retry policy of the queue's tasks."""
-    attempt_timeout: Optional[timedelta] = None
+    attempt_timeout: timedelta | None = None
     """The default attempt timeout of the queue's tasks."""
-    start_deadline: Optional[timedelta] = None
+    start_deadline: timedelta | None = None
     """The default start deadline of the queue's tasks."""
-    jitter: Optional[Jitter] = None
+    jitter: Jitter | None = None
     """The default jitter of the queue's tasks."""
-    retention: Optional[RetentionPolicy] = None
+    retention: RetentionPolicy | None = None
     """How long the queue keeps its finished tasks."""
-    dead_letter_policy: Optional[DeadLetterPolicy] = None
+    dead_letter_policy: DeadLetterPolicy | None = None
     """How the queue keeps its FAILED tasks, the dead letters."""
-    slow_start: Optional[timedelta] = None
+    slow_start: timedelta | None = None
     """After a pause or an idle time, the rate rises from a tenth of the limit to the full limit
     over this time. The default is 10 seconds. The range is 0 to 1 hour."""
     max_tasks: int = 0
     """The maximum number of PENDING, READY and RETRYING tasks. Further tasks are refused with
     RESOURCE_EXHAUSTED. 0 means the namespace's bound."""
-    priority_aging: Optional[timedelta] = None
+    priority_aging: timedelta | None = None
     """How long a READY task waits until its priority counts one higher. The default is 60 seconds.
     The range is 1 second to 24 hours."""
-    overdue_after: Optional[timedelta] = None
+    overdue_after: timedelta | None = None
     """A task that has been due for longer than this, for any reason, raises the event TASK_OVERDUE.
     The event is not repeated until the queue has had no overdue task in between. Unset means never.
     The range is 1 second to 366 days."""
@@ -1345,15 +1345,15 @@ class Queue:
     pause."""
     version: int = 0
     """A number that starts at 1, and grows whenever the etag changes."""
-    create_time: Optional[datetime] = None
+    create_time: datetime | None = None
     """When the creation was committed."""
-    update_time: Optional[datetime] = None
+    update_time: datetime | None = None
     """When the definition or the pause last changed."""
-    pause: Optional[PauseInfo] = None
+    pause: PauseInfo | None = None
     """If the state is PAUSED: why, by whom and until when."""
-    stats: Optional[QueueStats] = None
+    stats: QueueStats | None = None
     """The queue's current statistics. Only the FULL view includes this."""
-    drain: Optional[PauseInfo] = None
+    drain: PauseInfo | None = None
     """Why and since when the queue refuses new tasks (see DrainQueue). It stays set if the queue is
     also PAUSED."""
 
@@ -1388,24 +1388,24 @@ class Attempt:
     id>` for workers."""
     lease_token: int = 0
     """Its fencing token."""
-    due_time: Optional[datetime] = None
+    due_time: datetime | None = None
     """When it was due."""
-    grant_time: Optional[datetime] = None
+    grant_time: datetime | None = None
     """When it was granted."""
-    start_time: Optional[datetime] = None
+    start_time: datetime | None = None
     """When it was sent."""
-    end_time: Optional[datetime] = None
+    end_time: datetime | None = None
     """When it ended; unset while in flight."""
     outcome: AttemptOutcome = "UNSPECIFIED"
     """How it ended; unspecified while in flight."""
-    error: Optional[AttemptError] = None
+    error: AttemptError | None = None
     """Why it failed."""
-    result: Optional[TaskResult] = None
+    result: TaskResult | None = None
     """The response or result, whether or not the attempt succeeded. Only the FULL view includes
     this."""
-    retry_after: Optional[timedelta] = None
+    retry_after: timedelta | None = None
     """The wait that the target asked for."""
-    next_attempt_time: Optional[datetime] = None
+    next_attempt_time: datetime | None = None
     """When the next attempt was due."""
     progress: str = ""
     """The worker's last progress report, as in InFlightAttempt."""
@@ -1413,12 +1413,12 @@ class Attempt:
     """How much of the work is done, in a unit that the worker chooses."""
     total: float = 0.0
     """How much work there is in total, or 0 if that is not known."""
-    late_success_time: Optional[datetime] = None
+    late_success_time: datetime | None = None
     """When the attempt's success was reported, if that happened after its lease had ended.
     `outcome` is SUCCEEDED only if the late success could still complete the task."""
-    target: Optional[Target] = None
+    target: Target | None = None
     """Where it was sent, without the headers. A callback's event leaves this out."""
-    payload_replace_time: Optional[datetime] = None
+    payload_replace_time: datetime | None = None
     """When the payload that it carried was replaced. It is unset if the attempt carried the task's
     present payload."""
     idempotency_key: str = ""
@@ -1439,17 +1439,17 @@ class TaskCopy:
 class DeadLetter:
     """A FAILED task of a queue, with the details of its failure."""
 
-    task: Optional[Task] = None
+    task: Task | None = None
     """The task, in the view asked for."""
     reason: DeadLetterReason = "UNSPECIFIED"
     """Why the task became a dead letter."""
-    dead_letter_time: Optional[datetime] = None
+    dead_letter_time: datetime | None = None
     """When the task became a dead letter."""
     attempts: Sequence[Attempt] = field(default_factory=list)
     """The last attempts, at most 10, the newest first. Only the FULL view includes this."""
-    expire_time: Optional[datetime] = None
+    expire_time: datetime | None = None
     """When it will be deleted."""
-    late_success_time: Optional[datetime] = None
+    late_success_time: datetime | None = None
     """When an attempt reported a success that came too late to complete the task. If this is set, a
     redrive would repeat work that is done, so a bulk redrive leaves the task out."""
     copies: Sequence[TaskCopy] = field(default_factory=list)
@@ -1515,7 +1515,7 @@ class OperationFailure:
 
     resource_id: str = ""
     """Its id."""
-    error: Optional[SchedulerError] = None
+    error: SchedulerError | None = None
     """Why the resource could not be changed."""
 
 
@@ -1528,7 +1528,7 @@ class TransferProgress:
     """The bytes that have been written, sent or installed."""
     total_bytes: int = 0
     """An estimate of all bytes, or 0 if there is none yet."""
-    time_left: Optional[timedelta] = None
+    time_left: timedelta | None = None
     """The time that the rest takes at the average rate so far. It is unset if there is no estimate
     yet."""
     installing: bool = False
@@ -1571,13 +1571,13 @@ class Operation:
     """How many resources could not be changed."""
     unchanged_count: int = 0
     """How many resources needed no change."""
-    create_time: Optional[datetime] = None
+    create_time: datetime | None = None
     """When it was accepted."""
-    update_time: Optional[datetime] = None
+    update_time: datetime | None = None
     """When it last made progress."""
-    end_time: Optional[datetime] = None
+    end_time: datetime | None = None
     """When it ended."""
-    error: Optional[SchedulerError] = None
+    error: SchedulerError | None = None
     """The reason why the operation is FAILED."""
     dry_run: bool = False
     """True if the operation only counts, and changes nothing."""
@@ -1587,7 +1587,7 @@ class Operation:
     """A human-readable description."""
     failures: Sequence[OperationFailure] = field(default_factory=list)
     """Up to 10 of the failures."""
-    expire_time: Optional[datetime] = None
+    expire_time: datetime | None = None
     """When the record will be deleted: 7 days after its end."""
     stopping: bool = False
     """True if a RUNNING operation was cancelled. It ends when its current batch of resources is
@@ -1595,10 +1595,10 @@ class Operation:
     selection: str = ""
     """The operation's filter in words, such as `queues mail; target example.com`. It is empty if
     there is no filter, or if the filter matches everything."""
-    scanned_count: Optional[int] = None
+    scanned_count: int | None = None
     """How many tasks have been searched, if the filter has `payload`. It starts again after an
     operation has counted."""
-    transfer: Optional[TransferProgress] = None
+    transfer: TransferProgress | None = None
     """How far a running backup has come. For an operation that moves replicas, it describes the
     snapshot that is under way, or the slowest of several."""
     notes: Sequence[OperationNote] = field(default_factory=list)
@@ -1614,7 +1614,7 @@ class Explanation:
     """A machine-readable code, such as `QUEUE_RATE` or `RETRY_BACKOFF`."""
     message: str = ""
     """A human-readable message."""
-    time: Optional[datetime] = None
+    time: datetime | None = None
     """When it happened or will happen; unset if that is not known."""
 
 
@@ -1622,12 +1622,12 @@ class Explanation:
 class MatchingTime:
     """One time of a schedule."""
 
-    nominal_time: Optional[datetime] = None
+    nominal_time: datetime | None = None
     """The scheduled time, before jitter."""
     local_time: str = ""
     """The nominal time in the schedule's zone, such as
     `2027-03-28T03:00:00+02:00[Europe/Berlin]`."""
-    run_time: Optional[datetime] = None
+    run_time: datetime | None = None
     """The time after jitter is applied. It is unset if there is no jitter."""
     skip_reason: SkipReason = "UNSPECIFIED"
     """Why this time is skipped, such as a calendar or a DST gap. It is unspecified if the time
@@ -1654,7 +1654,7 @@ class LogLine:
     line_number: int = 0
     """Counts the lines of an attempt from 1. The worker sets it, so that a line that is sent twice
     is kept once; a gap shows where lines were dropped. 0 means the next number."""
-    time: Optional[datetime] = None
+    time: datetime | None = None
     """When it was written, by the worker's clock. Unset means when it arrived."""
     level: LogLevel = "UNSPECIFIED"
     """The severity of the line. The default is INFO."""
@@ -1677,9 +1677,9 @@ class AwaitedTask:
     redriven since."""
     end_reason: EndReason = "UNSPECIFIED"
     """Why it is terminal."""
-    result: Optional[TaskResult] = None
+    result: TaskResult | None = None
     """The task's result, if it is COMPLETED."""
-    last_error: Optional[AttemptError] = None
+    last_error: AttemptError | None = None
     """The error of the task's last failed attempt."""
     handler: str = ""
     """Its worker's handler; empty for other targets."""
@@ -1697,7 +1697,7 @@ class GroupPolicy:
     """How many children may fail, expire or be cancelled. If more do, the parent fails with
     DEPENDENCY_FAILED once all children have finished. The default is 0, and -1 tolerates any
     number."""
-    timeout: Optional[timedelta] = None
+    timeout: timedelta | None = None
     """If the parent is still waiting this long after its due time, it fails with WAIT_TIMEOUT. The
     default is 30 days. The range is 1 second to 366 days."""
 
@@ -1745,9 +1745,9 @@ class JobStep:
     attempt_count: int = 0
     """How many outcomes of a RUN step's function have been stored. Attempts that timed out or lost
     their worker store none."""
-    start_time: Optional[datetime] = None
+    start_time: datetime | None = None
     """When the step began."""
-    end_time: Optional[datetime] = None
+    end_time: datetime | None = None
     """When the step ended or last failed. For a sleep, it is when the sleep ends. For a SIGNAL
     step, it is the timeout until the signal arrives, and then the time of that arrival, which can
     precede `start_time`."""
@@ -1772,9 +1772,9 @@ SignalOutcome = Annotated[Literal[
 class TimeRange:
     """A range of time, half open."""
 
-    from_: Optional[datetime] = None
+    from_: datetime | None = None
     """From this time on, included. Unset means no bound."""
-    until: Optional[datetime] = None
+    until: datetime | None = None
     """Up to this time, excluded. Unset means no bound."""
 
 

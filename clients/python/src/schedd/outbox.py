@@ -6,7 +6,7 @@ The table and its rows are those of the TypeScript writer. `schedctl outbox rela
 import inspect
 import json
 from collections.abc import Iterable, Mapping
-from typing import Any, Optional
+from typing import Any
 
 from schedd._errors import invalid_argument
 from schedd._fields import TaskFields
@@ -39,7 +39,7 @@ def enqueue_tasks(
     tasks: Iterable[TaskFields],
     *,
     table: str = TABLE,
-    namespace: Optional[str] = None,
+    namespace: str | None = None,
 ) -> list[str]:
     """Writes tasks in the caller's transaction, and returns their ids.
 
@@ -71,7 +71,7 @@ async def enqueue_tasks_async(
     tasks: Iterable[TaskFields],
     *,
     table: str = TABLE,
-    namespace: Optional[str] = None,
+    namespace: str | None = None,
 ) -> list[str]:
     """The asyncio version of `enqueue_tasks`, for psycopg or for a connection of asyncpg."""
     statement, rows, ids = _build_insert(tasks, table, namespace)
@@ -92,7 +92,7 @@ def _is_async(transaction: object) -> bool:
 
 
 def _build_insert(
-    tasks: Iterable[TaskFields], table: str, namespace: Optional[str]
+    tasks: Iterable[TaskFields], table: str, namespace: str | None
 ) -> tuple[str, str, list[str]]:
     """Returns the SQL, its parameter and the ids. A single string works with every driver."""
     check_table(table)

@@ -12,11 +12,9 @@ return at once. Everything that has an effect, or that may give another answer n
 belongs inside a step. Async jobs use the functions that begin with `a`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
+from typing import Any, cast, overload
 
 from schedd._async.handles import AsyncHandle
 from schedd._durations import WaitEnd
@@ -27,13 +25,6 @@ from schedd._steps.runner import StepRunner
 from schedd._sync.handles import Handle
 from schedd._worker.output import RunningStep, running_step
 from schedd._worker.task import current_batch
-
-if TYPE_CHECKING:
-    from typing_extensions import ParamSpec
-
-    P = ParamSpec("P")
-
-R = TypeVar("R")
 
 __all__ = [
     "RunningStep",
@@ -52,7 +43,7 @@ __all__ = [
 ]
 
 
-def run(name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
+def run[**P, R](name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
     """Calls the function unless it has succeeded before, and returns its stored result.
 
     The result is converted like a job's, by the function's return annotation. An exception ends the
@@ -64,7 +55,7 @@ def run(name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwarg
     return cast(R, steps.take(name, "RUN", act))
 
 
-async def arun(
+async def arun[**P, R](
     name: str, function: Callable[P, Awaitable[R]], /, *args: P.args, **kwargs: P.kwargs
 ) -> R:
     """The asyncio version of `run`."""
@@ -86,7 +77,7 @@ async def asleep(name: str, until: WaitEnd) -> None:
 
 
 @overload
-def wait_for(name: str, value_type: type[R], *, timeout: WaitEnd) -> R | None: ...
+def wait_for[R](name: str, value_type: type[R], *, timeout: WaitEnd) -> R | None: ...
 @overload
 def wait_for(name: str, value_type: object = ..., *, timeout: WaitEnd) -> Any: ...
 def wait_for(name: str, value_type: object = Any, *, timeout: WaitEnd) -> Any:
@@ -101,7 +92,7 @@ def wait_for(name: str, value_type: object = Any, *, timeout: WaitEnd) -> Any:
 
 
 @overload
-async def await_for(name: str, value_type: type[R], *, timeout: WaitEnd) -> R | None: ...
+async def await_for[R](name: str, value_type: type[R], *, timeout: WaitEnd) -> R | None: ...
 @overload
 async def await_for(name: str, value_type: object = ..., *, timeout: WaitEnd) -> Any: ...
 async def await_for(name: str, value_type: object = Any, *, timeout: WaitEnd) -> Any:
@@ -110,7 +101,7 @@ async def await_for(name: str, value_type: object = Any, *, timeout: WaitEnd) ->
     return await steps.atake(name, "SIGNAL", partial(steps.plans.wait_for, value_type, timeout))
 
 
-def call(name: str, job: JobCall[R]) -> R:
+def call[R](name: str, job: JobCall[R]) -> R:
     """Runs `job.prepare(…)` as a child, and returns its result or raises StepFailed.
 
     The calling job holds no worker's slot meanwhile.
@@ -119,13 +110,13 @@ def call(name: str, job: JobCall[R]) -> R:
     return cast(R, steps.take(name, "CALL", partial(steps.plans.call, job)))
 
 
-async def acall(name: str, job: JobCall[R]) -> R:
+async def acall[R](name: str, job: JobCall[R]) -> R:
     """The asyncio version of `call`."""
     steps = _find_runner(name)
     return cast(R, await steps.atake(name, "CALL", partial(steps.plans.call, job)))
 
 
-def enqueue(name: str, job: JobCall[R]) -> Handle[R]:
+def enqueue[R](name: str, job: JobCall[R]) -> Handle[R]:
     """Enqueues `job.prepare(…)` once, as an independent job, and does not wait for it.
 
     If its id or dedupe key is taken, this raises StepFailed.
@@ -135,14 +126,14 @@ def enqueue(name: str, job: JobCall[R]) -> Handle[R]:
     return Handle(steps.app.client, Receipt(task_id), job.signature)
 
 
-async def aenqueue(name: str, job: JobCall[R]) -> AsyncHandle[R]:
+async def aenqueue[R](name: str, job: JobCall[R]) -> AsyncHandle[R]:
     """The asyncio version of `enqueue`."""
     steps = _find_runner(name)
     task_id = await steps.atake(name, "ENQUEUE", partial(steps.plans.enqueue, job))
     return AsyncHandle(steps.app.async_client, Receipt(task_id), job.signature)
 
 
-def gather(*branches: Callable[[], R]) -> list[R]:
+def gather[R](*branches: Callable[[], R]) -> list[R]:
     """Lets the calls and sleeps of a blocking job overlap. Async jobs use `asyncio.gather`.
 
     Each branch runs in this thread until it ends or waits. Once all have ended, this returns their

@@ -2,8 +2,7 @@
 
 import contextlib
 import uuid
-from datetime import datetime, timedelta, timezone
-from typing import Optional, Union
+from datetime import UTC, datetime, timedelta
 
 from schedd._durations import Duration, parse_duration
 from schedd._jobs.app import App
@@ -39,13 +38,13 @@ class TestCluster:
     def __init__(
         self,
         *,
-        start_time: Union[datetime, str, None] = None,
-        attempt_wait: Optional[Duration] = None,
-        allow_errors: Optional[ErrorTypes] = BaseException,
-        server: Optional[TestServer] = None,
+        start_time: datetime | str | None = None,
+        attempt_wait: Duration | None = None,
+        allow_errors: ErrorTypes | None = BaseException,
+        server: TestServer | None = None,
     ) -> None:
         # The default is this process's time, so that it follows a clock that the test has frozen.
-        start = datetime.now(timezone.utc) if start_time is None else start_time
+        start = datetime.now(UTC) if start_time is None else start_time
         options = {"startTime": _format_time(start, "start_time")}
         if attempt_wait is not None:
             wait = parse_duration(attempt_wait, "attempt_wait")
@@ -91,7 +90,7 @@ class TestCluster:
         span = parse_duration(duration, "duration") + timedelta(**units)
         self._move_clock({"duration": f"{to_milliseconds(span)}ms"})
 
-    def advance_to(self, time: Union[datetime, str]) -> None:
+    def advance_to(self, time: datetime | str) -> None:
         """Works like `advance`, but moves the clock to the given time."""
         __tracebackhide__ = True
         self._move_clock({"time": _format_time(time, "time")})
@@ -120,12 +119,12 @@ class TestCluster:
                 worker._abandon_poll()
                 worker.stop(STOP_TIMEOUT)
 
-    def __enter__(self) -> "TestCluster":
+    def __enter__(self) -> TestCluster:
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
 
-def _format_time(time: Union[datetime, str], name: str) -> str:
+def _format_time(time: datetime | str, name: str) -> str:
     return time if isinstance(time, str) else str(encode(datetime, time, name))

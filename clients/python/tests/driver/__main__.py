@@ -7,17 +7,17 @@ import json
 import logging
 import os
 import sys
-from typing import Literal, Optional
+from typing import Literal
 
 from driver import bad_days, connections, fields, jobs
 from driver.protocol import Json, describe_error, write
 from driver.sessions import Session, runs, verify
 
 sessions: dict[str, Session] = {}
-commands: dict[int, "asyncio.Task[None]"] = {}
+commands: dict[int, asyncio.Task[None]] = {}
 
 
-async def execute(command: Json) -> Optional[Json]:
+async def execute(command: Json) -> Json | None:
     op, session = command["op"], command["session"]
     if "job" in command:
         return await asyncio.to_thread(jobs.run, command)

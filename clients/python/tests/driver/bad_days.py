@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, NoReturn, Optional
+from typing import Any, NoReturn
 
 from driver.protocol import output_lock
 from schedd import App, Client, JobRun, current_task, step
@@ -38,12 +38,6 @@ def read_key() -> str:
             key_is_unusable.set()
 
 
-class Group(Exception):
-    """Stands in for ExceptionGroup, which the oldest Python lacks."""
-
-    exceptions = (OSError("refused A"), OSError("refused B"))
-
-
 class BrokenStr(Exception):
     def __str__(self) -> str:
         raise TypeError("the message is broken")
@@ -61,7 +55,9 @@ class Frozen(Exception):
 
 def raise_odd(kind: str) -> None:
     raise {
-        "group": Group("unhandled errors in a TaskGroup"),
+        "group": ExceptionGroup(
+            "unhandled errors in a TaskGroup", [OSError("refused A"), OSError("refused B")]
+        ),
         "broken_str": BrokenStr("declined"),
         "broken_getattr": BrokenGetattr("declined"),
         "frozen": Frozen("declined"),
@@ -70,7 +66,7 @@ def raise_odd(kind: str) -> None:
     }[kind]
 
 
-def work(failure: Optional[type[BaseException]]) -> None:
+def work(failure: type[BaseException] | None) -> None:
     """Runs a worker whose callbacks all raise `failure`. Without one, it has no callbacks."""
 
     def build_callback(name: str, raised: type[BaseException]) -> Callable[..., NoReturn]:

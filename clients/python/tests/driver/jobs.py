@@ -4,7 +4,7 @@ import contextlib
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Any, Union
+from typing import Any
 
 from driver.protocol import MS, Json, write
 from driver.steps import add_scripts
@@ -80,7 +80,7 @@ def report(millis: int) -> None:
 
 
 @app.batch_job(size=3, wait="2s")
-def double(items: list[Number]) -> list[Union[dict[str, int], Exception]]:
+def double(items: list[Number]) -> list[dict[str, int] | Exception]:
     return [
         NonRetryableError("negative") if item.n < 0 else {"value": 2 * item.n, "size": len(items)}
         for item in items
@@ -131,11 +131,11 @@ def gather(events: list[Event]) -> list[int]:
     return [event.n for event in events]
 
 
-JOBS: list["Job[..., Any]"] = [add, later, repeat, ping, charge, report, double]
+JOBS: list[Job[..., Any]] = [add, later, repeat, ping, charge, report, double]
 JOBS += [hold, list_awaited, minus, fan, gather]
 
 
-def enqueue_group(job: "Job[..., Any]", command: Json) -> Json:
+def enqueue_group(job: Job[..., Any], command: Json) -> Json:
     def members() -> Iterator[JobCall[object]]:
         yield from (job.prepare(**one) for one in command["inputs"])
         if command.get("breaks"):

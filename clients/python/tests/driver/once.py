@@ -7,7 +7,7 @@ import os
 import signal
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 from unittest import TestCase
 
@@ -37,7 +37,7 @@ FULL: TaskFields = {
     "if_exists": "REPLACE",
     "webhook": models.WebhookTarget("http://127.0.0.1:9/", "PUT", {"x_one": "1"}, unsigned=True),
     "payload": {"id": 1234567890123456789, "text": "é\0%s"},
-    "at": datetime(datetime.now(timezone.utc).year + 2, 1, 1, 0, 0, 0, 1, timezone.utc),
+    "at": datetime(datetime.now(UTC).year + 2, 1, 1, 0, 0, 0, 1, UTC),
     "priority": 3,
     "labels": {"snake_case": "kept"},
     "metadata": {"target": "kept"},

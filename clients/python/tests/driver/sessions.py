@@ -8,9 +8,9 @@ import itertools
 import sys
 import threading
 from collections.abc import Callable
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any, Optional
+from typing import Any
 
 import schedd
 from driver.connections import to_security_options
@@ -19,10 +19,10 @@ from schedd import receiver
 from schedd.models import Task
 
 IS_ASYNCIO = sys.argv[1:] == ["asyncio"]
-EPOCH = datetime.fromtimestamp(0, timezone.utc)
+EPOCH = datetime.fromtimestamp(0, UTC)
 
 run_numbers = itertools.count(1)
-runs: dict[int, "concurrent.futures.Future[Json]"] = {}
+runs: dict[int, concurrent.futures.Future[Json]] = {}
 
 
 async def call(function: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
@@ -64,12 +64,12 @@ class Session:
             on_warning=self.report,
         )
         self.worker: Any = None
-        self.server: Optional[ThreadingHTTPServer] = None
+        self.server: ThreadingHTTPServer | None = None
 
     def report(self, what: Any) -> None:
         write(event="said", session=self.name, text=what.message)
 
-    async def ask(self, c: Json) -> Optional[Json]:
+    async def ask(self, c: Json) -> Json | None:
         op, request_id = c["op"], c.get("requestId")
         client = self.client.with_options(
             timeout=c["deadlineMs"] * MS if "deadlineMs" in c else None

@@ -10,7 +10,7 @@ from driver.protocol import MS, Json
 from schedd import App, Job, NonRetryableError, Retry, StepFailed, current_task, step
 
 apps: list[App] = []
-jobs: dict[str, "Job[..., Any]"] = {}
+jobs: dict[str, Job[..., Any]] = {}
 
 
 def add_scripts(app: App) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping
-from typing import TYPE_CHECKING, NoReturn, TypeVar
+from typing import TYPE_CHECKING, NoReturn
 
 from schedd._async.client import AsyncClient
 from schedd._jobs.calls import MemberFailure, MemberResult
@@ -15,8 +15,6 @@ from schedd.models import AttemptError, AwaitedTask, GroupProgress
 
 if TYPE_CHECKING:
     from schedd._jobs.job import Job
-
-R = TypeVar("R")
 
 
 class AsyncAwaitedJobs:
@@ -37,14 +35,14 @@ class AsyncAwaitedJobs:
         self._groups = client.groups
         self._task = task
 
-    async def results(self, job: Job[..., R]) -> AsyncIterator[MemberResult[R]]:
+    async def results[R](self, job: Job[..., R]) -> AsyncIterator[MemberResult[R]]:
         """Yields the completed members that ran `job`, in order, decoded by its annotations."""
         async for one in self._groups.awaited(self._task, states=["COMPLETED"]):
             if one.handler == job.name:
                 arguments = _decode_arguments(job, one)
                 yield MemberResult(one.name, one.task_id, arguments, _decode_result(job, one))
 
-    async def result(self, job: Job[..., R], name: str) -> R:
+    async def result[R](self, job: Job[..., R], name: str) -> R:
         """Returns the result of one member, which must have completed.
 
         This scans the members in order, so use `results` to read many of them.
@@ -63,7 +61,7 @@ class AsyncAwaitedJobs:
             yield MemberFailure(one.name, one.task_id, one.handler, *how)
 
 
-def _decode_arguments(job: Job[..., R], one: AwaitedTask) -> Mapping[str, object]:
+def _decode_arguments[R](job: Job[..., R], one: AwaitedTask) -> Mapping[str, object]:
     # A step of a chain does not store its input, which is the result of another task.
     if one.content_type == CHAINED:
         return {}
@@ -91,7 +89,7 @@ class _LostArguments(Mapping[str, object]):
     __getitem__ = __iter__ = __len__ = _fail
 
 
-def _decode_result(job: Job[..., R], one: AwaitedTask) -> R:
+def _decode_result[R](job: Job[..., R], one: AwaitedTask) -> R:
     if one.state != "COMPLETED":
         raise InvalidResult(f'"{one.name}" is {one.state}, and has no result')
     try:

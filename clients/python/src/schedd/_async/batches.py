@@ -1,7 +1,5 @@
 """Sends the items of `create_many` in batches, and retries items that had a transient error."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 
@@ -52,7 +50,7 @@ class AsyncBatches:
                 for item in batch:
                     item.record(error)
                 return
-            for item, result in zip(batch, results):
+            for item, result in zip(batch, results, strict=False):
                 outcome = decode(BatchResult, result)
                 item.id = result.get(f"{self._kind}Id") or item.id
                 item.existing = outcome.existing

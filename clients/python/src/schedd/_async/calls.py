@@ -4,7 +4,6 @@ import contextlib
 import uuid
 from collections.abc import AsyncIterator, Callable, Iterator
 from datetime import timedelta
-from typing import Optional, TypeVar
 
 from schedd._async.runtime import AsyncTransport, Interruption, sleep
 from schedd._clock import monotonic
@@ -17,8 +16,6 @@ from schedd._warnings import report_warnings
 from schedd._wire import Json, decode, encode
 from schedd.models import Task
 
-T = TypeVar("T")
-
 # Long polls are kept short, because a silent node is only noticed when a poll times out.
 POLL_SECONDS_MAX = 3.0
 REFUSED_PAUSE_SECONDS_MIN = 1.0
@@ -29,19 +26,19 @@ class AsyncCalls:
     def __init__(self, settings: Settings, transport: AsyncTransport) -> None:
         self.settings = settings
         self.transport = transport
-        self.watch_result: Optional[Callable[[Optional[Task], bool], None]] = None
+        self.watch_result: Callable[[Task | None, bool], None] | None = None
         """A test cluster sets this, to raise a job's exception in a handle that waits for it."""
-        self.find_own_queue: Callable[[str], Optional[Json]] = lambda _: None
+        self.find_own_queue: Callable[[str], Json | None] = lambda _: None
         """An application sets this. It returns a queue's definition if the code names the queue."""
 
     def path(self, collection: str) -> str:
         return f"/v1/namespaces/{escape_id('namespace', self.settings.namespace)}/{collection}"
 
-    async def read(self, path: str, fields: Optional[Json] = None, wait: float = 0) -> Json:
+    async def read(self, path: str, fields: Json | None = None, wait: float = 0) -> Json:
         return await self.call(Call("GET", path, fields or {}, wait=wait))
 
     async def write(
-        self, path: str, fields: Json, request_id: Optional[str], verb: str = "POST"
+        self, path: str, fields: Json, request_id: str | None, verb: str = "POST"
     ) -> Json:
         request_id = request_id or new_request_id()
         body = {**fields, "requestId": request_id}
@@ -65,7 +62,7 @@ class AsyncCalls:
                 await self.write(self.path("queues"), {"queue": queue}, None)
         return bool(queues)
 
-    async def call(self, call: Call, retries: Optional[Retries] = None) -> Json:
+    async def call(self, call: Call, retries: Retries | None = None) -> Json:
         retries = retries or Retries(self.settings, call.wait)
         try:
             while True:
@@ -79,7 +76,9 @@ class AsyncCalls:
             # The request id travels in its cause.
             raise interruption from call.build_cancellation()
 
-    async def items(self, path: str, fields: Json, name: str, shape: type[T]) -> AsyncIterator[T]:
+    async def items[T](
+        self, path: str, fields: Json, name: str, shape: type[T]
+    ) -> AsyncIterator[T]:
         """Fetches pages on demand. A page may be empty; only a missing token marks the end."""
         token = None
         while True:

@@ -5,7 +5,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import Any, Literal, Optional, Union
+from typing import Any, Literal
 
 from schedd._async.calls import AsyncCalls
 from schedd._async.dead_letters import AsyncDeadLetters, AsyncOperations
@@ -40,15 +40,15 @@ class AsyncClient:
 
     def __init__(
         self,
-        endpoints: Union[str, Sequence[str]],
+        endpoints: str | Sequence[str],
         *,
         namespace: str = "default",
         api_key: ApiKey = None,
         tls: Tls = False,
         timeout: timedelta = timedelta(seconds=10),
         try_timeout: timedelta = timedelta(seconds=4),
-        backoff: Optional[Backoff] = None,
-        on_warning: Optional[OnWarning] = None,
+        backoff: Backoff | None = None,
+        on_warning: OnWarning | None = None,
     ) -> None:
         nodes = Nodes(endpoints, tls)
         backoff, on_warning = backoff or Backoff(), on_warning or new_warning_log()
@@ -66,8 +66,8 @@ class AsyncClient:
         self.reports = AsyncReports(calls)
 
     def with_options(
-        self, *, namespace: Optional[str] = None, timeout: Optional[timedelta] = None
-    ) -> "AsyncClient":
+        self, *, namespace: str | None = None, timeout: timedelta | None = None
+    ) -> AsyncClient:
         """Returns a client with other options. Both share their connections and close together."""
         settings = self._calls.settings
         if namespace is not None:
@@ -82,7 +82,7 @@ class AsyncClient:
         self,
         verb: Literal["GET", "POST", "PUT", "PATCH", "DELETE"],
         path: str,
-        fields: Optional[Mapping[str, Any]] = None,
+        fields: Mapping[str, Any] | None = None,
     ) -> dict[str, Any]:
         """Makes any call of the REST API, and passes the JSON through unchanged.
 
@@ -100,7 +100,7 @@ class AsyncClient:
         """Closes the connections. Requests in flight get their answers; later ones fail."""
         await self._calls.transport.close()
 
-    async def __aenter__(self) -> "AsyncClient":
+    async def __aenter__(self) -> AsyncClient:
         return self
 
     async def __aexit__(self, *_: object) -> None:

@@ -6,7 +6,7 @@ crash cannot make the parent run after only some of its children (CLIENT-23).
 """
 
 from collections.abc import AsyncIterator, Sequence
-from typing import NamedTuple, Optional, Union
+from typing import NamedTuple
 
 from schedd._async.calls import AsyncCalls
 from schedd._async.runtime import each
@@ -28,14 +28,14 @@ from schedd._wire import Json, decode, encode
 from schedd._worker.task import WorkerTask
 from schedd.models import AwaitedTask, GroupPolicy, Task, TaskState
 
-Attempt = Union[WorkerTask, Delivery]
+Attempt = WorkerTask | Delivery
 Children = AnyIterable[Child]
 
 
 class _Parent(NamedTuple):
     task_id: str
     seals: bool
-    lease: Optional[Json] = None
+    lease: Json | None = None
     checks_sealed: bool = False
     """Whether to resend the children of sealed inner groups, so that the server compares them."""
     is_resumable: bool = True
@@ -53,7 +53,7 @@ class AsyncGroups:
         task: TaskFields,
         children: Children,
         *,
-        policy: Optional[GroupPolicy] = None,
+        policy: GroupPolicy | None = None,
         leave_open: bool = False,
     ) -> str:
         """Creates a task that runs when its children have ended, and returns its id.
@@ -93,7 +93,7 @@ class AsyncGroups:
         attempt: Attempt,
         children: Children,
         *,
-        policy: Optional[GroupPolicy] = None,
+        policy: GroupPolicy | None = None,
     ) -> None:
         """Starts children of a running task. The task does not complete before they have ended.
 

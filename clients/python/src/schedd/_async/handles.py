@@ -5,7 +5,7 @@ import math
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import TYPE_CHECKING, Generic, Optional, TypeVar
+from typing import TYPE_CHECKING
 
 from schedd import _celery_names
 from schedd._async.calls import WAIT_MAX, new_request_id
@@ -20,8 +20,6 @@ from schedd._jobs.signature import Signature
 from schedd._results import Progress, TaskUpdate
 from schedd._values.json_text import parse_json, serialize_json
 from schedd.models import GroupProgress, SignalOutcome, Task, TaskState
-
-R_co = TypeVar("R_co", covariant=True)
 
 # How long a handle waits for the outbox relay to forward its task to the cluster.
 RELAY_SECONDS = 30
@@ -44,7 +42,7 @@ async def send(client: AsyncClient, submission: Submission) -> None:
     if await client._calls.create_own_queues([one.error for one in results if one.error], set()):
         # With the same request id, only the tasks that were refused are created.
         results = await client.tasks.create_many(submission.tasks, request_id=request_id)
-    for receipt, result in zip(submission.receipts, results):
+    for receipt, result in zip(submission.receipts, results, strict=False):
         receipt.task_id, receipt.stage = result.task_id, "created"
     errors = {at: result.error for at, result in enumerate(results) if result.error is not None}
     for at, error in errors.items():
@@ -61,7 +59,7 @@ def _build_clash(code: str, task: Task, job: str) -> SchedulerError:
     return SchedulerError(code, message, metadata={"job": holder})
 
 
-class AsyncHandle(Generic[R_co]):
+class AsyncHandle[R]:
     """A reference to one enqueued job."""
 
     if not TYPE_CHECKING:
@@ -77,7 +75,7 @@ class AsyncHandle(Generic[R_co]):
         """The task's id. With `dedupe` or `ordering_key` it is empty until the task exists."""
         return self._receipt.task_id
 
-    async def result(self, timeout: Optional[Duration] = None) -> R_co:
+    async def result(self, timeout: Duration | None = None) -> R:
         """Waits for the job's result. Raises JobFailed, or `DEADLINE_EXCEEDED` after `timeout`."""
         seconds = (
             math.inf if timeout is None else parse_duration(timeout, "timeout").total_seconds()
@@ -88,7 +86,7 @@ class AsyncHandle(Generic[R_co]):
         if task.state != "COMPLETED":
             raise build_job_failure(task) from await self._read_traceback(task)
         try:
-            value: R_co = self._signature.decode_result(task.result)
+            value: R = self._signature.decode_result(task.result)
         except TypeMismatch as mismatch:
             message = f"task {self.id} has completed, but its result cannot be read: {mismatch}"
             raise SchedulerError("INVALID_RESULT", message) from None
@@ -130,7 +128,7 @@ class AsyncHandle(Generic[R_co]):
         await self._read()
         return await self._client.tasks.signal(self.id, name, text.decode())
 
-    async def progress(self) -> Optional[GroupProgress]:
+    async def progress(self) -> GroupProgress | None:
         """Counts the jobs that this job has started or, if there are none, that it waits for.
 
         For the handler's own report, see `reported_progress`.
@@ -138,7 +136,7 @@ class AsyncHandle(Generic[R_co]):
         task = await self._read()
         return task.started or task.awaited
 
-    async def reported_progress(self) -> Optional[Progress]:
+    async def reported_progress(self) -> Progress | None:
         """Returns the progress of the running attempt, if it has reported any."""
         return TaskUpdate(await self._read()).progress
 
@@ -162,7 +160,7 @@ class AsyncHandle(Generic[R_co]):
         await self._wait_until_created(RELAY_SECONDS)
         return self._check_job(await self._client.tasks.get(self.id))
 
-    async def _read_traceback(self, task: Task) -> Optional[WorkerTraceback]:
+    async def _read_traceback(self, task: Task) -> WorkerTraceback | None:
         """Reads the last attempt's traceback. The failure is raised without it if that fails."""
         if task.last_error is not None and task.last_error.error_type:
             with contextlib.suppress(SchedulerError):

@@ -5,7 +5,6 @@ name as their handler.
 """
 
 from collections.abc import AsyncIterator, Sequence
-from typing import Optional
 
 from schedd._async.schedules import AsyncSchedules
 from schedd._errors import SchedulerError
@@ -60,7 +59,7 @@ class AsyncJobSchedules:
             return ()
         return tuple(answer.get("queues", ()))
 
-    async def _read_and_check_owner(self, schedule_id: str) -> Optional[Schedule]:
+    async def _read_and_check_owner(self, schedule_id: str) -> Schedule | None:
         try:
             schedule = await self._schedules.get(schedule_id)
         except SchedulerError as error:

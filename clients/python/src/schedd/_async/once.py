@@ -8,7 +8,6 @@ import base64
 import json
 from collections.abc import Awaitable, Callable
 from datetime import timedelta
-from typing import Generic, Optional, TypeVar
 
 from schedd._async.receiver import POLL_SECONDS_MAX, POLL_SECONDS_MIN
 from schedd._async.runtime import resolve_result, sleep
@@ -20,10 +19,8 @@ from schedd._receiver.claims import Busy, Done, Stale
 from schedd._wire import to_milliseconds
 from schedd._worker.task import WorkerTask
 
-Context = TypeVar("Context")
 
-
-class AsyncOnce(Generic[Context]):
+class AsyncOnce[Context]:
     def __init__(
         self,
         handler: Callable[[WorkerTask, Context], Awaitable[object]],
@@ -80,7 +77,7 @@ class AsyncOnce(Generic[Context]):
             pause = min(2 * pause, POLL_SECONDS_MAX)
 
 
-def _serialize_result(result: object, created_ms: Optional[int]) -> str:
+def _serialize_result(result: object, created_ms: int | None) -> str:
     """Serializes a result. It never raises, as that would roll back finished work (CLIENT-13)."""
     stored: dict[str, object] = {} if created_ms is None else {"createdMs": created_ms}
     if isinstance(result, (bytes, bytearray, memoryview)):

@@ -1,10 +1,8 @@
 """Implements `client.queues`. A queue holds waiting tasks and sets their limits and defaults."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from datetime import datetime
-from typing import TYPE_CHECKING, Optional
+from typing import Unpack
 
 from schedd._async.calls import AsyncCalls
 from schedd._fields import QueueFields
@@ -12,9 +10,6 @@ from schedd._inputs import build_update_mask, encode_queue
 from schedd._retries import escape_id
 from schedd._wire import decode, encode, encode_fields
 from schedd.models import Operation, Queue, QueueFilter, QueueStats
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 
 class AsyncQueues:
@@ -24,7 +19,7 @@ class AsyncQueues:
         self._calls = calls
 
     async def create(
-        self, queue_id: str, *, request_id: Optional[str] = None, **fields: Unpack[QueueFields]
+        self, queue_id: str, *, request_id: str | None = None, **fields: Unpack[QueueFields]
     ) -> Queue:
         """Creates a queue, or raises `RESOURCE_EXISTS`. Use `update` to create or change one."""
         body = {"queue": {**encode_queue(fields), "queueId": queue_id}}
@@ -50,8 +45,8 @@ class AsyncQueues:
         queue_id: str,
         *,
         allow_missing: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
         **changes: Unpack[QueueFields],
     ) -> Queue:
         """Replaces the given fields, each as a whole. `allow_missing` creates the queue."""
@@ -65,10 +60,10 @@ class AsyncQueues:
         self,
         queue_id: str,
         *,
-        reason: Optional[str] = None,
-        until: Optional[datetime] = None,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        reason: str | None = None,
+        until: datetime | None = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> Queue:
         """Stops tasks from starting until `resume` or `until`. New tasks are still accepted."""
         body = {"reason": reason, "until": encode(datetime, until, "until"), "etag": etag}
@@ -76,7 +71,7 @@ class AsyncQueues:
         return decode(Queue, answer.get("queue"))
 
     async def resume(
-        self, queue_id: str, *, etag: Optional[str] = None, request_id: Optional[str] = None
+        self, queue_id: str, *, etag: str | None = None, request_id: str | None = None
     ) -> Queue:
         """Ends a pause."""
         path = f"{self._path(queue_id)}:resume"
@@ -89,9 +84,9 @@ class AsyncQueues:
         *,
         force: bool = False,
         allow_missing: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
-    ) -> Optional[Operation]:
+        etag: str | None = None,
+        request_id: str | None = None,
+    ) -> Operation | None:
         """Deletes an empty queue. With `force`, the returned operation also deletes its tasks."""
         fields = {"force": force, "allowMissing": allow_missing, "etag": etag}
         answer = await self._calls.write(self._path(queue_id), fields, request_id, "DELETE")

@@ -10,7 +10,6 @@ import time
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import Generic, Optional, TypeVar, Union
 
 from schedd._async.runtime import run_handler, run_shielded, sleep
 from schedd._async.stores import AsyncStore
@@ -28,15 +27,13 @@ from schedd._receiver.delivery import Delivery
 from schedd._receiver.signature import Headers, SignatureError, Verifier, normalize_headers
 from schedd._tracing import process_span
 
-Context = TypeVar("Context")
-
 POLL_SECONDS_MIN = 0.02
 POLL_SECONDS_MAX = 0.5
 
 logger = get_logger("schedd.receiver")
 
 
-class AsyncReceiver(Generic[Context]):
+class AsyncReceiver[Context]:
     """Runs the handler once for each task, and replays its response to later attempts.
 
     Args:
@@ -60,7 +57,7 @@ class AsyncReceiver(Generic[Context]):
         self,
         handler: Callable[[Delivery, Context], Awaitable[object]],
         *,
-        secrets: Union[str, Sequence[str]],
+        secrets: str | Sequence[str],
         store: AsyncStore[Context],
         scope: str = "",
         tolerance: timedelta = timedelta(minutes=5),
@@ -68,7 +65,7 @@ class AsyncReceiver(Generic[Context]):
         wait_timeout: timedelta = timedelta(seconds=10),
         max_body_bytes: int = 1024 * 1024,
         max_requests: int = 1000,
-        on_error: Optional[Callable[[Exception, str], None]] = None,
+        on_error: Callable[[Exception, str], None] | None = None,
     ) -> None:
         self._handler = handler
         self._verifier = None if secrets == "UNSIGNED" else Verifier(secrets, tolerance=tolerance)

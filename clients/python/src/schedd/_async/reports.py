@@ -1,7 +1,6 @@
 """Implements `client.reports`, for webhook receivers that finish their work after responding."""
 
 from datetime import timedelta
-from typing import Optional
 
 from schedd._async.calls import AsyncCalls
 from schedd._content import encode_result
@@ -33,7 +32,7 @@ class AsyncReports:
         *,
         error_type: str = "",
         permanent: bool = False,
-        retry_after: Optional[timedelta] = None,
+        retry_after: timedelta | None = None,
     ) -> None:
         """Reports a failure. The task is retried by its policy, unless `permanent` is set."""
         failed = {"message": message, "errorType": error_type, "permanent": permanent}
@@ -45,8 +44,8 @@ class AsyncReports:
         task_id: str,
         token: str,
         *,
-        within: Optional[timedelta] = None,
-        progress: Optional[str] = None,
+        within: timedelta | None = None,
+        progress: str | None = None,
     ) -> Heartbeat:
         """Extends the attempt's deadline to `within` from now, or by the previous duration."""
         fields = {"leaseTtl": encode(timedelta, within, "within")}

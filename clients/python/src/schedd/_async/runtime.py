@@ -7,7 +7,7 @@ import ssl
 import weakref
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import AbstractAsyncContextManager
-from typing import Any, NamedTuple, Optional, TypeVar, Union
+from typing import Any, NamedTuple
 
 from schedd._addresses import SilentAddresses
 from schedd._clock import monotonic
@@ -23,8 +23,6 @@ from schedd._http import (
 from schedd._tls import TlsContext
 from schedd._wait_turns import WAITS_MAX, WaitTurns
 
-T = TypeVar("T")
-
 # Calls beyond this limit wait for a free connection, and the wait counts towards their timeout.
 # Long polls never take the last 50.
 CONNECTIONS_MAX = WAITS_MAX + 50
@@ -33,10 +31,10 @@ sleep = asyncio.sleep
 Interruption = asyncio.CancelledError
 
 # The event loop holds only weak references to its tasks, so this set keeps them alive.
-_unfinished: "set[asyncio.Future[Any]]" = set()
+_unfinished: set[asyncio.Future[Any]] = set()
 
 
-async def run_handler(handler: Callable[[], Awaitable[T]], seconds: float) -> T:
+async def run_handler[T](handler: Callable[[], Awaitable[T]], seconds: float) -> T:
     """Cancels the handler when its time is up, and waits until it has stopped."""
     returned = handler()
     # If the handler is a plain function, it has already done its work. Trying to wait for its
@@ -46,12 +44,12 @@ async def run_handler(handler: Callable[[], Awaitable[T]], seconds: float) -> T:
     return await asyncio.wait_for(await_fully(returned), seconds)
 
 
-async def resolve_result(returned: Awaitable[T]) -> T:
+async def resolve_result[T](returned: Awaitable[T]) -> T:
     """Returns a handler's result, whether the handler is a coroutine function or a plain one."""
     return await await_fully(returned) if inspect.isawaitable(returned) else returned
 
 
-async def await_fully(work: Awaitable[T]) -> T:
+async def await_fully[T](work: Awaitable[T]) -> T:
     """Awaits `work` and any coroutine that it returns.
 
     A handler that forgets an `await` returns a coroutine that has not started. Treating that as its
@@ -63,7 +61,7 @@ async def await_fully(work: Awaitable[T]) -> T:
     return result
 
 
-async def each(items: Union[Iterable[T], AsyncIterable[T]]) -> AsyncIterator[T]:
+async def each[T](items: Iterable[T] | AsyncIterable[T]) -> AsyncIterator[T]:
     if isinstance(items, AsyncIterable):
         async for item in items:
             yield item
@@ -72,7 +70,7 @@ async def each(items: Union[Iterable[T], AsyncIterable[T]]) -> AsyncIterator[T]:
             yield item
 
 
-async def run_shielded(work: Awaitable[T]) -> T:
+async def run_shielded[T](work: Awaitable[T]) -> T:
     """Awaits `work`, and lets it continue if the caller is cancelled."""
     task = asyncio.ensure_future(work)
     _unfinished.add(task)
@@ -82,26 +80,11 @@ async def run_shielded(work: Awaitable[T]) -> T:
     return await asyncio.shield(task)
 
 
-async def await_with_deadline(deadline: float, work: Awaitable[T]) -> T:
-    """Replaces `asyncio.wait_for`, which can swallow a cancellation before Python 3.12."""
-    task = asyncio.ensure_future(work)
-    try:
-        await asyncio.wait([task], timeout=deadline - monotonic())
-        if not task.done():
-            raise TimeoutError("timed out")
-        return task.result()
-    finally:
-        task.cancel()
-        # If the task fails while it is being cancelled, retrieve its exception so that asyncio does
-        # not log it as unhandled.
-        task.add_done_callback(lambda _: task.cancelled() or task.exception())
-
-
 class _Connection(NamedTuple):
     endpoint: Endpoint
     reader: asyncio.StreamReader
     writer: asyncio.StreamWriter
-    tls: Optional[ssl.SSLContext]
+    tls: ssl.SSLContext | None
 
 
 class _Pool:
@@ -113,7 +96,7 @@ class _Pool:
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self._loop = loop
-        self._expiry: Optional[asyncio.TimerHandle] = None
+        self._expiry: asyncio.TimerHandle | None = None
         self.slots = asyncio.Semaphore(CONNECTIONS_MAX)
         self.wait_turns = WaitTurns()
         self.idle: list[tuple[float, _Connection]] = []
@@ -129,7 +112,7 @@ class _Pool:
         later = self._loop.call_later
         self._expiry = later(IDLE_SECONDS_MAX, self._drop_expired) if self.idle else None
 
-    def take_idle(self, endpoint: Endpoint, tls: Optional[ssl.SSLContext]) -> Optional[_Connection]:
+    def take_idle(self, endpoint: Endpoint, tls: ssl.SSLContext | None) -> _Connection | None:
         for at in reversed(range(len(self.idle))):
             since, connection = self.idle[at]
             is_fresh = monotonic() - since < IDLE_SECONDS_MAX
@@ -151,7 +134,7 @@ class _Pool:
 class AsyncTransport:
     """Sends HTTP requests over a pool of keep-alive connections."""
 
-    def __init__(self, tls: Optional[TlsContext]) -> None:
+    def __init__(self, tls: TlsContext | None) -> None:
         self._tls = tls
         self._silent = SilentAddresses()
         # A connection belongs to one event loop. A client may be used in several loops, because
@@ -159,7 +142,7 @@ class AsyncTransport:
         # itself as a key could never be collected.
         self._pools: weakref.WeakValueDictionary[int, _Pool] = weakref.WeakValueDictionary()
         # The end of `asyncio.run` would otherwise collect an open socket, which Python warns of.
-        self._latest_pool: Optional[_Pool] = None
+        self._latest_pool: _Pool | None = None
         self.is_closed = False
 
     async def exchange(self, endpoint: Endpoint, request: bytes, deadline: float) -> HttpResponse:
@@ -168,19 +151,14 @@ class AsyncTransport:
         tls = self._tls.current if self._tls is not None and endpoint.is_tls else None
         was_sent = False
         address = None
-
-        async def send_and_receive() -> HttpResponse:
-            nonlocal was_sent, address
-            async with pool.slots:
+        try:
+            async with asyncio.timeout(deadline - monotonic()), pool.slots:
                 connection = pool.take_idle(endpoint, tls)
                 if connection is None:
                     opened, address = await connect_async(endpoint, self._silent)
                     connection = await self._start_streams(endpoint, opened, tls)
                 was_sent, address = True, connection.writer.get_extra_info("peername")
                 return await self._exchange_on(connection, request, pool)
-
-        try:
-            return await await_with_deadline(deadline, send_and_receive())
         except OSError as error:
             if address is not None and isinstance(error, TimeoutError):
                 self._silent.add(address)
@@ -208,7 +186,7 @@ class AsyncTransport:
         return pool
 
     async def _start_streams(
-        self, endpoint: Endpoint, opened: socket.socket, tls: Optional[ssl.SSLContext]
+        self, endpoint: Endpoint, opened: socket.socket, tls: ssl.SSLContext | None
     ) -> _Connection:
         name = None if tls is None else endpoint.host
         reader, writer = await asyncio.open_connection(sock=opened, ssl=tls, server_hostname=name)

@@ -1,11 +1,9 @@
 """Implements `client.schedules`. A schedule creates a task at each of its times."""
 
-from __future__ import annotations
-
 import builtins
 from collections.abc import AsyncIterator, Mapping, Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING, Optional
+from typing import Unpack
 
 from schedd._async.batches import AsyncBatches
 from schedd._async.calls import AsyncCalls, new_request_id, view
@@ -17,9 +15,6 @@ from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode, encode_fields
 from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskState
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
 
 class AsyncSchedules:
     """The calls for schedules. `request_id` and `etag` work as they do in `client.tasks`."""
@@ -29,10 +24,10 @@ class AsyncSchedules:
 
     async def create(
         self,
-        schedule_id: Optional[str] = None,
+        schedule_id: str | None = None,
         *,
         allow_existing: bool = False,
-        request_id: Optional[str] = None,
+        request_id: str | None = None,
         **fields: Unpack[ScheduleFields],
     ) -> CreatedSchedule:
         """Creates a schedule. With `allow_existing`, an identical existing one is not an error."""
@@ -47,7 +42,7 @@ class AsyncSchedules:
         schedules: Mapping[str, ScheduleFields],
         *,
         allow_existing: bool = False,
-        request_id: Optional[str] = None,
+        request_id: str | None = None,
     ) -> builtins.list[ScheduleBatchResult]:
         """Creates any number of schedules, keyed by id. It works like `tasks.create_many`."""
         request_id = request_id or new_request_id()
@@ -73,7 +68,7 @@ class AsyncSchedules:
         schedule_id: str,
         *,
         update_pending_tasks: bool = False,
-        request_id: Optional[str] = None,
+        request_id: str | None = None,
         **fields: Unpack[ScheduleFields],
     ) -> Schedule:
         """Creates the schedule, or replaces its whole definition. Omitted fields are cleared.
@@ -96,8 +91,8 @@ class AsyncSchedules:
         *,
         allow_missing: bool = False,
         update_pending_tasks: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
         **changes: Unpack[ScheduleFields],
     ) -> Schedule:
         """Replaces the given fields, also those in `task`. `allow_missing` creates the schedule.
@@ -120,8 +115,8 @@ class AsyncSchedules:
         *,
         cancel_tasks: bool = False,
         allow_missing: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> None:
         """Deletes the schedule. With `cancel_tasks`, its unfinished runs are cancelled too."""
         fields = {"cancelTasks": cancel_tasks, "allowMissing": allow_missing, "etag": etag}
@@ -131,10 +126,10 @@ class AsyncSchedules:
         self,
         schedule_id: str,
         *,
-        reason: Optional[str] = None,
-        until: Optional[datetime] = None,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        reason: str | None = None,
+        until: datetime | None = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> Schedule:
         """Pauses the schedule. Its runs are skipped until `resume` or `until`."""
         body = {"reason": reason, "until": encode(datetime, until, "until"), "etag": etag}
@@ -146,8 +141,8 @@ class AsyncSchedules:
         schedule_id: str,
         *,
         catch_up: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> Schedule:
         """Ends a pause. With `catch_up`, the catch-up policy applies to the runs of the pause."""
         body = {"catchUp": catch_up, "etag": etag}
@@ -155,7 +150,7 @@ class AsyncSchedules:
         return decode(Schedule, answer.get("schedule"))
 
     async def trigger(
-        self, schedule_id: str, *, request_id: Optional[str] = None, **overrides: Unpack[Overrides]
+        self, schedule_id: str, *, request_id: str | None = None, **overrides: Unpack[Overrides]
     ) -> Task:
         """Starts an extra run now, and returns its task."""
         body = {"overrides": encode_overrides(overrides)}
@@ -171,7 +166,7 @@ class AsyncSchedules:
         return self._calls.items(f"{self._path(schedule_id)}/occurrences", fields, "tasks", Task)
 
     async def preview(
-        self, *, count: int = 10, after: Optional[datetime] = None, **times: Unpack[TimeFields]
+        self, *, count: int = 10, after: datetime | None = None, **times: Unpack[TimeFields]
     ) -> builtins.list[MatchingTime]:
         """Returns when a schedule with these `times` would run, starting now or at `after`."""
         start = encode(datetime, after, "after")
@@ -183,7 +178,5 @@ class AsyncSchedules:
     def _path(self, schedule_id: str) -> str:
         return self._calls.path(f"schedules/{escape_id('schedule_id', schedule_id)}")
 
-    async def _post_action(
-        self, name: str, verb: str, body: Json, request_id: Optional[str]
-    ) -> Json:
+    async def _post_action(self, name: str, verb: str, body: Json, request_id: str | None) -> Json:
         return await self._calls.write(f"{self._path(name)}:{verb}", body, request_id)

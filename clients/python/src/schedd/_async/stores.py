@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Optional, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 
 from schedd._receiver.claims import (
     KEEP,
@@ -21,14 +21,12 @@ from schedd._receiver.claims import (
 if TYPE_CHECKING:
     from psycopg import AsyncConnection
 
-Context_co = TypeVar("Context_co", covariant=True)
 
-
-class AsyncStore(Protocol[Context_co]):
+class AsyncStore[Context](Protocol):
     """Records which tasks are done, and gives the handler a context such as a transaction."""
 
     async def once(
-        self, key: str, token: int, work: Callable[[Context_co], Awaitable[Done]]
+        self, key: str, token: int, work: Callable[[Context], Awaitable[Done]]
     ) -> Result:
         """Runs `work` unless the key is done, is busy, or has seen a higher fencing token.
 
@@ -117,7 +115,7 @@ class AsyncCursor(Protocol):
 
     async def execute(self, statement: str, parameters: Any, /) -> object: ...
 
-    async def fetchone(self) -> Optional[tuple[Any, ...]]: ...
+    async def fetchone(self) -> tuple[Any, ...] | None: ...
 
 
 class _NotFinal(Exception):

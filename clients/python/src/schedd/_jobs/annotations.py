@@ -3,7 +3,7 @@
 import contextlib
 import inspect
 import sys
-from collections.abc import Mapping
+from annotationlib import Format, get_annotations
 from typing import Annotated, Any, get_type_hints
 
 # This stands for an annotation that mentions an unknown name. It accepts what Any accepts.
@@ -18,7 +18,8 @@ def resolve_annotations(owner: Any) -> dict[str, Any]:
     hints: dict[str, Any] = {}
     for one in reversed(owner.__mro__) if isinstance(owner, type) else [owner]:
         names = _find_visible_names(one)
-        hints.update({key: _resolve(hint, names) for key, hint in _read_annotations(one).items()})
+        written = get_annotations(one, format=Format.FORWARDREF)
+        hints.update({key: _resolve(hint, names) for key, hint in written.items()})
     return hints
 
 
@@ -29,20 +30,10 @@ def _find_visible_names(owner: Any) -> dict[str, Any]:
     return {**vars(owner), **getattr(sys.modules.get(owner.__module__), "__dict__", {})}
 
 
-def _read_annotations(owner: Any) -> Mapping[str, Any]:
-    if sys.version_info >= (3, 14):
-        from annotationlib import Format, get_annotations
-
-        return get_annotations(owner, format=Format.FORWARDREF)
-    own: Mapping[str, Any] = getattr(owner, "__annotations__", {})
-    # Before Python 3.10, a class without annotations shows those of its base.
-    return vars(owner).get("__annotations__", {}) if isinstance(owner, type) else own
-
-
 def _resolve(hint: Any, names: dict[str, Any]) -> Any:
     # `get_type_hints` resolves all annotations of an object or none, so each gets its own object.
     holder = type("Holder", (), {"__annotations__": {"only": hint}})
     try:
         return get_type_hints(holder, names, include_extras=True)["only"]
-    except (NameError, AttributeError):
+    except NameError, AttributeError:
         return UNKNOWN

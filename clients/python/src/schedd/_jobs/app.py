@@ -1,7 +1,5 @@
 """Defines App, which registers the jobs of one application and builds their worker."""
 
-from __future__ import annotations
-
 import fnmatch
 import functools
 import os
@@ -9,7 +7,7 @@ import re
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Optional, Protocol, TypeVar, Union, cast, overload
+from typing import TYPE_CHECKING, Any, Protocol, Unpack, cast, overload
 
 from schedd import _celery_names
 from schedd._async.awaited import AsyncAwaitedJobs
@@ -23,7 +21,7 @@ from schedd._jobs.declaration import Declaration, is_refusal_of_jobs
 from schedd._jobs.generated_options import QueueOptions
 from schedd._jobs.groups import All, Member
 from schedd._jobs.handlers import JobHandlers, Surroundings
-from schedd._jobs.job import CoroutineJob, Job, P, R
+from schedd._jobs.job import CoroutineJob, Job
 from schedd._jobs.middleware import Middleware, build_retry_test, check_middleware
 from schedd._jobs.options import Digest, JobDefaults, JobOptions, to_queue_fields, to_task_fields
 from schedd._jobs.producer import Connection, EnqueueHook, Producer, check_enqueue_hook
@@ -41,14 +39,6 @@ from schedd._worker.options import WorkerOptions
 from schedd._worker.process_pool import ProcessSettings
 from schedd._worker.task import WorkerTask, current_task
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
-Item = TypeVar("Item")
-M = TypeVar("M", bound=Middleware)
-H = TypeVar("H", bound=EnqueueHook)
-F = TypeVar("F", bound=Callable[[JobFailed], object])
-
 VERSION_CHARACTERS_MAX = 255
 
 # The pytest plugin uses this set to point every application at its test server.
@@ -61,33 +51,35 @@ TEST_BATCH_WAIT = timedelta(milliseconds=50)
 
 class JobDecorator(Protocol):
     @overload
-    def __call__(self, run: Callable[P, Coroutine[Any, Any, R]], /) -> CoroutineJob[P, R]: ...
+    def __call__[**P, R](
+        self, run: Callable[P, Coroutine[Any, Any, R]], /
+    ) -> CoroutineJob[P, R]: ...
     @overload
-    def __call__(self, run: Callable[P, R], /) -> Job[P, R]: ...
+    def __call__[**P, R](self, run: Callable[P, R], /) -> Job[P, R]: ...
 
 
 class BatchDecorator(Protocol):
     @overload
-    def __call__(
-        self, run: Callable[[list[Item]], Awaitable[Sequence[Union[R, Exception]]]], /
+    def __call__[Item, R](
+        self, run: Callable[[list[Item]], Awaitable[Sequence[R | Exception]]], /
     ) -> Job[[Item], R]: ...
     @overload
-    def __call__(
-        self, run: Callable[[list[Item]], Sequence[Union[R, Exception]]], /
+    def __call__[Item, R](
+        self, run: Callable[[list[Item]], Sequence[R | Exception]], /
     ) -> Job[[Item], R]: ...
     @overload
-    def __call__(
-        self, run: Callable[[list[Item]], Optional[Awaitable[None]]], /
+    def __call__[Item](
+        self, run: Callable[[list[Item]], Awaitable[None] | None], /
     ) -> Job[[Item], None]: ...
 
 
 class DigestDecorator(Protocol):
     @overload
-    def __call__(
+    def __call__[Item, R](
         self, run: Callable[[list[Item]], Coroutine[Any, Any, R]], /
     ) -> Job[[Item], R]: ...
     @overload
-    def __call__(self, run: Callable[[list[Item]], R], /) -> Job[[Item], R]: ...
+    def __call__[Item, R](self, run: Callable[[list[Item]], R], /) -> Job[[Item], R]: ...
 
 
 class App(Producer):
@@ -118,14 +110,14 @@ class App(Producer):
         self,
         name: str,
         *,
-        queues: Optional[Mapping[str, Union[QueueOptions, QueueFields]]] = None,
+        queues: Mapping[str, QueueOptions | QueueFields] | None = None,
         store: object = None,
-        defaults: Optional[JobDefaults] = None,
-        routes: Optional[Mapping[str, JobDefaults]] = None,
-        time_zone: Optional[str] = None,
+        defaults: JobDefaults | None = None,
+        routes: Mapping[str, JobDefaults] | None = None,
+        time_zone: str | None = None,
         middleware: Sequence[Middleware] = (),
         qualified_names: bool = False,
-        version: Optional[str] = None,
+        version: str | None = None,
         **connection: Unpack[Connection],
     ) -> None:
         _celery_names.refuse_celery_options(connection)
@@ -145,7 +137,7 @@ class App(Producer):
             why = f"must be a string of at most {VERSION_CHARACTERS_MAX} characters"
             raise invalid_argument("SCHEDD_APP_VERSION" if version is None else "version", why)
         self._store = store
-        self._on_failure: Optional[Callable[[JobFailed], object]] = None
+        self._on_failure: Callable[[JobFailed], object] | None = None
         self._jobs: dict[str, Job[..., Any]] = {}
         if "timeout" in connection:
             connection["timeout"] = parse_duration(connection["timeout"], "timeout")
@@ -154,9 +146,9 @@ class App(Producer):
         all_apps.add(self)
 
     @overload
-    def job(self, run: Callable[P, Coroutine[Any, Any, R]], /) -> CoroutineJob[P, R]: ...
+    def job[**P, R](self, run: Callable[P, Coroutine[Any, Any, R]], /) -> CoroutineJob[P, R]: ...
     @overload
-    def job(self, run: Callable[P, R], /) -> Job[P, R]: ...
+    def job[**P, R](self, run: Callable[P, R], /) -> Job[P, R]: ...
     @overload
     def job(self, /, **options: Unpack[JobOptions]) -> JobDecorator: ...
     def job(self, run: Any = None, /, **options: Unpack[JobOptions]) -> Any:
@@ -165,9 +157,11 @@ class App(Producer):
         return add if run is None else add(run)
 
     @overload
-    def declaration(self, stub: Callable[P, Coroutine[Any, Any, R]], /) -> CoroutineJob[P, R]: ...
+    def declaration[**P, R](
+        self, stub: Callable[P, Coroutine[Any, Any, R]], /
+    ) -> CoroutineJob[P, R]: ...
     @overload
-    def declaration(self, stub: Callable[P, R], /) -> Job[P, R]: ...
+    def declaration[**P, R](self, stub: Callable[P, R], /) -> Job[P, R]: ...
     @overload
     def declaration(self, /, **options: Unpack[JobOptions]) -> JobDecorator: ...
     def declaration(self, stub: Any = None, /, **options: Unpack[JobOptions]) -> Any:
@@ -194,8 +188,8 @@ class App(Producer):
         self,
         *,
         wait: Duration,
-        key: Optional[Callable[[Any], object]] = None,
-        max: Optional[int] = None,
+        key: Callable[[Any], object] | None = None,
+        max: int | None = None,
         **options: Unpack[JobOptions],
     ) -> DigestDecorator:
         """Decorates a function that takes a list, as a job that is enqueued event by event.
@@ -210,7 +204,7 @@ class App(Producer):
 
         return add
 
-    def middleware(self, function: M, /) -> M:
+    def middleware[M: Middleware](self, function: M, /) -> M:
         """Decorates a generator that runs around every job, batch, digest and failure handler.
 
         It gets a JobRun, and the job runs at its one `yield`, which raises what the job raises. It
@@ -222,7 +216,7 @@ class App(Producer):
         self._middleware.append(function)
         return function
 
-    def on_failure(self, function: F, /) -> F:
+    def on_failure[F: Callable[[JobFailed], object]](self, function: F, /) -> F:
         """Decorates the failure handler of all jobs that have none of their own.
 
         It gets only the JobFailed, which has the `job` and its `arguments`.
@@ -234,7 +228,7 @@ class App(Producer):
             job._definition.default_on_failure = function
         return function
 
-    def before_enqueue(self, function: H, /) -> H:
+    def before_enqueue[H: EnqueueHook](self, function: H, /) -> H:
         """Decorates a function that gets a NewJob for each call, and may add labels and metadata.
 
         It runs in the caller's thread when the arguments have been checked, which for a member of
@@ -243,7 +237,7 @@ class App(Producer):
         self._enqueue_hooks.append(check_enqueue_hook(function))
         return function
 
-    def start_jobs(self, what: Union[All, Member], task: Optional[WorkerTask] = None) -> None:
+    def start_jobs(self, what: All | Member, task: WorkerTask | None = None) -> None:
         """Starts other jobs from inside a job, which then completes only after they have ended.
 
         In a batch job, `task` says which task of `current_batch()` is their parent.
@@ -254,7 +248,7 @@ class App(Producer):
             self.client.groups.start(attempt, start.children, policy=start.policy)
 
     def astart_jobs(
-        self, what: Union[All, Member], task: Optional[WorkerTask] = None
+        self, what: All | Member, task: WorkerTask | None = None
     ) -> Coroutine[Any, Any, None]:
         """The asyncio version of `start_jobs`."""
         attempt = task or current_task()
@@ -268,11 +262,11 @@ class App(Producer):
 
         return send_all()
 
-    def awaited(self, task: Optional[WorkerTask] = None) -> AwaitedJobs:
+    def awaited(self, task: WorkerTask | None = None) -> AwaitedJobs:
         """Returns the jobs that the running job waited for: its group, or those in `after`."""
         return AwaitedJobs(self.client, task or current_task())
 
-    def async_awaited(self, task: Optional[WorkerTask] = None) -> AsyncAwaitedJobs:
+    def async_awaited(self, task: WorkerTask | None = None) -> AsyncAwaitedJobs:
         """The asyncio version of `awaited`."""
         return AsyncAwaitedJobs(self.async_client, task or current_task())
 
@@ -302,7 +296,7 @@ class App(Producer):
         return self._build_worker(declare, options, None)
 
     def _build_worker(
-        self, declare: bool, options: WorkerOptions, processes: Optional[ProcessSettings]
+        self, declare: bool, options: WorkerOptions, processes: ProcessSettings | None
     ) -> AppWorker:
         declaration, handlers = self._build_declaration(), self._build_handlers()
         if not handlers:
@@ -347,8 +341,8 @@ class App(Producer):
         *,
         options: JobOptions,
         is_implemented: bool,
-        batch: Optional[Batch] = None,
-        digest: Optional[Digest] = None,
+        batch: Batch | None = None,
+        digest: Digest | None = None,
     ) -> Job[..., Any]:
         if not callable(function):
             raise TypeError(f"a job's options are keywords, as in name={function!r}")
@@ -391,7 +385,7 @@ class App(Producer):
         named = [job._definition.options.get("queue") for job in list(self._jobs.values())]
         return {**{name: QueueFields() for name in named if name}, **self._queues}
 
-    def _find_own_queue(self, queue_id: str) -> Optional[Json]:
+    def _find_own_queue(self, queue_id: str) -> Json | None:
         fields = self._list_queues().get(queue_id)
         return None if fields is None else encode_own_queue(self.name, queue_id, fields)
 

@@ -3,18 +3,16 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Generic, Literal, Optional, TypeVar
+from typing import Any, Literal
 
 from schedd._fields import TaskFields
 from schedd.models import AttemptError, EndReason, Task, TaskState
-
-R = TypeVar("R")
 
 TRACKING_KEY = "schedd/tracking-id"
 
 
 @dataclass(frozen=True)
-class MemberResult(Generic[R]):
+class MemberResult[R]:
     """A member of a group that has completed."""
 
     name: str
@@ -42,14 +40,14 @@ class Receipt:
 
     task_id: str = ""
     stage: Literal["uncommitted", "in outbox", "created"] = "created"
-    create_time: Optional[datetime] = None
+    create_time: datetime | None = None
 
 
 class Submission:
     """The tasks of one `enqueue` or `enqueue_many`."""
 
     def __init__(
-        self, tasks: Sequence[TaskFields], request_id: Optional[str], *, is_group: bool = False
+        self, tasks: Sequence[TaskFields], request_id: str | None, *, is_group: bool = False
     ) -> None:
         self.tasks = [task.copy() for task in tasks]
         self.receipts = [Receipt() for _ in tasks]

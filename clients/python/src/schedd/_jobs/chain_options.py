@@ -6,7 +6,7 @@ later steps need the time too, because the limit on their wait counts from when 
 
 from collections.abc import AsyncIterator, Iterator, Mapping
 from dataclasses import dataclass, replace
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any, TypedDict, cast
 
 from schedd import _blocking
@@ -71,5 +71,5 @@ class ChainChildren:
 def _estimate_due_time(fields: Mapping[str, Any]) -> float:
     """Returns seconds since 1970. A task without a time of its own comes before any time."""
     delay, at = fields.get("delay"), fields.get("at")
-    due = at if delay is None else datetime.now(timezone.utc) + delay
+    due = at if delay is None else datetime.now(UTC) + delay
     return -float("inf") if due is None else float(due.timestamp())

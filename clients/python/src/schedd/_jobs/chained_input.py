@@ -7,7 +7,7 @@ not know chains refuses the task instead of running it with a wrong input. All c
 import asyncio
 import json
 from collections.abc import Callable, Mapping
-from typing import Any, Optional
+from typing import Any
 
 from schedd._content import OMITTED_PREFIX
 from schedd._jobs.signature import InvalidPayload, InvalidResult
@@ -22,7 +22,7 @@ CHAINED = "application/vnd.schedd.chained"
 PREFIX = b"result-of:"
 
 
-def encode_reference(member: str, into: Optional[str], bound: Mapping[str, Any]) -> bytes:
+def encode_reference(member: str, into: str | None, bound: Mapping[str, Any]) -> bytes:
     """`into` is the parameter that gets the result, and `bound` has the JSON of the others."""
     reference = {"member": member, **({"into": into, "with": bound} if into else {})}
     return PREFIX + json.dumps(reference, separators=(",", ":")).encode()
@@ -61,7 +61,7 @@ async def fetch_input(get_client: Callable[[], Client], task: WorkerTask) -> Non
                 result = await asyncio.to_thread(_find_result, get_client(), task, reference)
                 value = _parse_result(result, reference["member"])
                 task._input, task._has_input = _build_payload(reference, value), True
-        except (InvalidPayload, InvalidResult):
+        except InvalidPayload, InvalidResult:
             # The failure handler is told all the same.
             pass
 
@@ -71,7 +71,7 @@ def _parse_reference(payload: bytes) -> Json:
         reference: Json = json.loads(payload.removeprefix(PREFIX))
         if isinstance(reference["member"], str) and isinstance(reference.get("with", {}), dict):
             return reference
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         pass
     raise InvalidPayload("the payload does not name the previous step of its chain")
 

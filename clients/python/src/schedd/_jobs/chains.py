@@ -4,11 +4,9 @@ A chain is one flat group. Its last job is the parent, and each of the others is
 after the previous member.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, TypeVar, Union, overload
+from typing import Any, overload
 
 from schedd._children import POSITION_MARK
 from schedd._errors import invalid_argument
@@ -16,20 +14,14 @@ from schedd._jobs.groups import All, Group, Member
 from schedd._jobs.job import Job, Step
 from schedd._jobs.producer import JobCall
 
-if TYPE_CHECKING:
-    from typing_extensions import TypeAlias, Unpack
-
-R = TypeVar("R")
-First: TypeAlias = "Union[JobCall[object], Group[object]]"
-Later: TypeAlias = "Union[Job[..., R], Step[R], JobCall[R]]"
+type First = JobCall[object] | Group[object]
+type Later[R] = Job[..., R] | Step[R] | JobCall[R]
 
 STEPS_MAX = 100
 
 
 @overload
-def chain(
-    first: First, /, *later: Unpack[tuple[Unpack[tuple[Later[Any], ...]], Later[R]]]
-) -> Group[R]: ...
+def chain[R](first: First, /, *later: *tuple[*tuple[Later[Any], ...], Later[R]]) -> Group[R]: ...
 @overload
 def chain(first: First, /, *later: Later[Any]) -> Group[Any]: ...
 def chain(first: First, /, *later: Any) -> Group[Any]:  # type: ignore[misc]

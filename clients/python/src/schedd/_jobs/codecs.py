@@ -4,7 +4,6 @@ import collections
 import dataclasses
 import enum
 import functools
-import types
 from collections import abc
 from collections.abc import Callable, Sequence
 from pathlib import PurePath
@@ -32,7 +31,6 @@ from schedd._wire import unfreeze_type
 
 __all__ = ["Codec", "TypeMismatch", "build_codec"]
 
-_UNIONS = (Union, getattr(types, "UnionType", Union))
 _KEY_QUALIFIERS = ("Required", "NotRequired", "ReadOnly")
 _COLLECTIONS: dict[object, type] = {
     **{kind: kind for kind in (list, tuple, set, frozenset, collections.deque)},
@@ -66,7 +64,7 @@ def build_codec(hint: Any, *, is_result: bool = False, enclosing: tuple[Any, ...
         return SCALAR_CODECS[kind]
     if kind is Literal:
         return build_choice_codec(arguments)
-    if kind in _UNIONS:
+    if kind is Union:
         return build_union_codec(_build_member_codecs(arguments, inner), type(None) in arguments)
     if kind is tuple and arguments and ... not in arguments:
         return build_tuple_codec([inner(one) for one in arguments])

@@ -11,7 +11,7 @@ import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import Any, Optional
+from typing import Any
 
 from schedd._callbacks import get_logger
 from schedd._durations import parse_duration
@@ -111,7 +111,7 @@ def _read_worker_options(given: Mapping[str, Any]) -> WorkerOptions:
 
 def _read_process_settings(
     given: Mapping[str, Any], command: Sequence[str]
-) -> Optional[ProcessSettings]:
+) -> ProcessSettings | None:
     if given["processes"] is None:
         for key in ("kill_after", "max_jobs", "max_memory"):
             if given[key] is not None:
@@ -132,7 +132,7 @@ def _read_process_settings(
     return ProcessSettings(given["processes"], command, kill_after, jobs, memory)
 
 
-def _parse_counts(entries: Optional[Sequence[str]], option: str) -> dict[str, int]:
+def _parse_counts(entries: Sequence[str] | None, option: str) -> dict[str, int]:
     counts: dict[str, int] = {}
     for entry in entries or ():
         parts = re.fullmatch(r"(.+)=([0-9]{1,9})", entry)
@@ -153,7 +153,7 @@ def _parse_size(text: str) -> float:
     return float(parts[1]) * unit
 
 
-def main(arguments: Optional[Sequence[str]] = None) -> None:
+def main(arguments: Sequence[str] | None = None) -> None:
     arguments = sys.argv[1:] if arguments is None else arguments
     parser = argparse.ArgumentParser(
         prog="schedd-worker",

@@ -4,7 +4,6 @@ import copy
 import logging
 import os
 import sys
-from typing import Optional
 
 FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 
@@ -21,7 +20,7 @@ def log_to_console() -> None:
 
 
 def _is_printed_elsewhere(record: logging.LogRecord, own: logging.Handler) -> bool:
-    logger: Optional[logging.Logger] = logging.getLogger(record.name)
+    logger: logging.Logger | None = logging.getLogger(record.name)
     while logger is not None:
         for handler in logger.handlers:
             is_console = handler is not own and _writes_to_console(handler)
@@ -53,5 +52,5 @@ def _writes_to_console(handler: logging.Handler) -> bool:
     try:
         # A FileHandler may have opened /dev/stdout.
         return any(os.path.sameopenfile(stream.fileno(), standard) for standard in (1, 2))
-    except (AttributeError, OSError, ValueError):
+    except AttributeError, OSError, ValueError:
         return False

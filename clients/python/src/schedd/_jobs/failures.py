@@ -4,7 +4,7 @@ import contextlib
 import inspect
 import json
 from collections.abc import Awaitable, Callable, Iterator
-from typing import Any, Optional
+from typing import Any
 
 from schedd._async.runtime import await_fully
 from schedd._jobs.calls import build_job_failure
@@ -55,9 +55,7 @@ def _split_events(payload: bytes) -> list[bytes]:
     return [payload]
 
 
-def _call_for_each(
-    call: Callable[[bytes], Any], events: Iterator[bytes]
-) -> Optional[Awaitable[None]]:
+def _call_for_each(call: Callable[[bytes], Any], events: Iterator[bytes]) -> Awaitable[None] | None:
     """Makes every call, and then raises the first error.
 
     If it stopped at an error, an event that always fails would keep all later ones from their call.

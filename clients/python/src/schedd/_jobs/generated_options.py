@@ -3,7 +3,7 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
-from typing import Literal, Optional, TypedDict, Union
+from typing import Literal, TypedDict
 
 from schedd import models
 from schedd._durations import Duration
@@ -24,7 +24,7 @@ class TaskOptions(TypedDict, total=False):
     metadata: Mapping[str, str]
     """Data that is stored with the task and given to workers, but is not searchable. At most 64;
     keys at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this."""
-    retry: Union[Retry, models.RetryPolicy, Mapping[str, object]]
+    retry: Retry | models.RetryPolicy | Mapping[str, object]
     """How failed attempts are retried. The queue's policy supplies whatever is not set."""
     start_deadline: Duration
     """A job expires if it has not started this long after it was due."""
@@ -32,12 +32,12 @@ class TaskOptions(TypedDict, total=False):
     """The time limit of each attempt. The default is the queue's, or else 30 seconds."""
     at_most_once: bool
     """If true, an attempt whose outcome is unknown, as after a crash, is not repeated."""
-    callbacks: Sequence[Union[models.Callback, Mapping[str, object]]]
+    callbacks: Sequence[models.Callback | Mapping[str, object]]
     """Up to 8 messages to send about the task's outcome."""
-    concurrency_key: Union[str, Callable[..., object]]
+    concurrency_key: str | Callable[..., object]
     """Jobs with the same key share the key limit of their queue. A function is called with the
     job's arguments to get the key."""
-    fairness: Union[models.Fairness, Mapping[str, object]]
+    fairness: models.Fairness | Mapping[str, object]
     """The key and weight by which the task shares its queue's capacity with others. Unset means the
     concurrency key is also the fairness key, with weight 1."""
 
@@ -51,10 +51,10 @@ class CallOnlyOptions(TypedDict, total=False):
     """The time at which the job is due. The default is now."""
     delay: Duration
     """How long from now the job is due. Give either a delay or a time."""
-    dedupe: Union[models.Dedupe, Mapping[str, object]]
+    dedupe: models.Dedupe | Mapping[str, object]
     """Prevents a second task with the same key. If unset, only `task_id` makes the task unique. The
     key stays in the queue in which the task was created, even if the task moves."""
-    jitter: Union[Duration, models.Jitter, Mapping[str, object]]
+    jitter: Duration | models.Jitter | Mapping[str, object]
     """Delays the task by an offset within a window. The default is the queue's jitter. The offset
     is chosen on creation, and `next_attempt_time` includes it."""
     retention: Duration
@@ -67,7 +67,7 @@ class CallOnlyOptions(TypedDict, total=False):
     up the later ones until it has ended. With an ordering key there is no jitter, and the queue
     cannot be changed. `task_id` must be empty, because the server chooses an id that belongs to the
     key's shard."""
-    trace_context: Union[models.TraceContext, Mapping[str, object]]
+    trace_context: models.TraceContext | Mapping[str, object]
     """The caller's trace context, which is sent with every attempt."""
     if_exists: Literal["fail", "keep", "replace"]
     """What happens if the id is taken. By default the call fails."""
@@ -76,13 +76,13 @@ class CallOnlyOptions(TypedDict, total=False):
 class ScheduleOptions(TypedDict, total=False):
     """The options of a job's schedule."""
 
-    cron: Optional[Union[str, Sequence[str]]]
+    cron: str | Sequence[str] | None
     """One or more cron expressions, such as "0 3 * * *"."""
-    every: Optional[Duration]
+    every: Duration | None
     """The fixed interval between runs."""
-    rrule: Optional[str]
+    rrule: str | None
     """An RFC 5545 recurrence rule, such as "FREQ=MONTHLY;BYDAY=-1FR"."""
-    calendars: Sequence[Union[models.CalendarUse, Mapping[str, object]]]
+    calendars: Sequence[models.CalendarUse | Mapping[str, object]]
     """Calendars of the namespace that exclude, select or move days. At most 16."""
     start_time: datetime
     """The earliest possible time. The default is the time of creation."""
@@ -91,24 +91,24 @@ class ScheduleOptions(TypedDict, total=False):
     time_zone: str
     """The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
     default is `UTC`. An unknown name is refused."""
-    dst_gap_policy: Union[models.DstGapPolicy, Literal[
+    dst_gap_policy: models.DstGapPolicy | Literal[
         "shift-forward", "skip"
-    ]]
+    ]
     """What happens to a local time that does not exist because the clocks go forward. The default
     is SHIFT_FORWARD."""
-    dst_overlap_policy: Union[models.DstOverlapPolicy, Literal[
+    dst_overlap_policy: models.DstOverlapPolicy | Literal[
         "first", "last", "both"
-    ]]
+    ]
     """What happens to a local time that occurs twice because the clocks go back. The default is
     FIRST."""
-    short_months: Union[models.ShortMonths, Literal[
+    short_months: models.ShortMonths | Literal[
         "skip", "last-day"
-    ]]
+    ]
     """What happens to a day in `cron` or `rrules` that some months lack, such as the 31st. The
     default is SKIP, with a warning."""
-    overlap_policy: Union[models.OverlapPolicy, Literal[
+    overlap_policy: models.OverlapPolicy | Literal[
         "skip", "buffer-one", "buffer-all", "cancel-other", "terminate-other", "allow-all"
-    ]]
+    ]
     """What happens if the previous run has not ended. By default the new run is skipped."""
     max_concurrent_runs: int
     """How many runs may be unfinished at the same time before the overlap policy applies. The
@@ -116,7 +116,7 @@ class ScheduleOptions(TypedDict, total=False):
     buffer_limit: int
     """The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
     10,000."""
-    catchup: Union[Literal["skip", "once", "all"], models.CatchupPolicy, Mapping[str, object]]
+    catchup: Literal["skip", "once", "all"] | models.CatchupPolicy | Mapping[str, object]
     """What happens to runs that were missed while the cluster was down."""
 
 
@@ -127,21 +127,21 @@ class QueueOptions(TypedDict, total=False):
     """A human-readable description. At most 1024 characters."""
     labels: Mapping[str, str]
     """Labels by which queues can be found. The limits are the same as in Task."""
-    rate_limit: Union[models.RateLimit, Mapping[str, object]]
+    rate_limit: models.RateLimit | Mapping[str, object]
     """The rate and concurrency limits of the queue as a whole."""
-    default_key_limit: Union[models.RateLimit, Mapping[str, object]]
+    default_key_limit: models.RateLimit | Mapping[str, object]
     """The limits of each concurrency key that has none of its own (see SetKeyLimit)."""
-    retry: Union[Retry, models.RetryPolicy, Mapping[str, object]]
+    retry: Retry | models.RetryPolicy | Mapping[str, object]
     """The default retry policy of the queue's tasks."""
     timeout: Duration
     """The default attempt timeout of the queue's tasks."""
     start_deadline: Duration
     """The default start deadline of the queue's tasks."""
-    jitter: Union[Duration, models.Jitter, Mapping[str, object]]
+    jitter: Duration | models.Jitter | Mapping[str, object]
     """The default jitter of the queue's tasks."""
-    retention: Union[models.RetentionPolicy, Mapping[str, object]]
+    retention: models.RetentionPolicy | Mapping[str, object]
     """How long the queue keeps its finished tasks."""
-    dead_letter_policy: Union[models.DeadLetterPolicy, Mapping[str, object]]
+    dead_letter_policy: models.DeadLetterPolicy | Mapping[str, object]
     """How the queue keeps its FAILED tasks, the dead letters."""
     slow_start: Duration
     """After a pause or an idle time, the rate rises from a tenth of the limit to the full limit

@@ -6,7 +6,7 @@ These are plain values. Nothing is sent before `enqueue` or `app.start_jobs` is 
 import inspect
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Generic, Literal, Optional, TypeVar, Union
+from typing import Any, Literal, Unpack
 
 from schedd import _blocking
 from schedd._async import runtime
@@ -21,15 +21,11 @@ from schedd._jobs.chain_options import (
     apply_chain_fields,
     parse_chain_options,
 )
-from schedd._jobs.producer import JobCall, R_co
+from schedd._jobs.producer import JobCall
 from schedd._sync.handles import Handle
 from schedd.models import GroupPolicy
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
-R = TypeVar("R")
-Member = Union[JobCall[object], "Group[object]", Child]
+type Member = JobCall[object] | Group[object] | Child
 
 
 class All:
@@ -46,8 +42,8 @@ class All:
         self,
         members: AnyIterable[Member],
         *,
-        tolerate: Union[int, Literal["all"]] = 0,
-        timeout: Optional[Duration] = None,
+        tolerate: int | Literal["all"] = 0,
+        timeout: Duration | None = None,
     ) -> None:
         if tolerate != "all" and (type(tolerate) is not int or tolerate < 0):
             raise invalid_argument("tolerate", 'must be a number of members, or "all"')
@@ -59,17 +55,17 @@ class All:
         span = None if timeout is None else parse_duration(timeout, "timeout")
         self._policy = GroupPolicy(-1 if tolerate == "all" else tolerate, span)
 
-    def next(self, last: JobCall[R]) -> "Group[R]":
+    def next[R](self, last: JobCall[R]) -> Group[R]:
         """Adds the job that runs after all members. It reads their results with `app.awaited()`."""
         if not isinstance(last, JobCall):
             raise invalid_argument("next", "give what job.prepare(…) returns")
         return Group(self, last)
 
 
-class Group(Generic[R_co]):
+class Group[R]:
     """Members and their final job. As a member of another group, it takes that job's name."""
 
-    def __init__(self, before: All, last: JobCall[R_co], *, is_chain: bool = False) -> None:
+    def __init__(self, before: All, last: JobCall[R], *, is_chain: bool = False) -> None:
         self._before = before
         self._last = last
         self._is_chain = is_chain
@@ -77,10 +73,10 @@ class Group(Generic[R_co]):
     def enqueue(
         self,
         *,
-        task_id: Optional[str] = None,
-        if_exists: Optional[Literal["keep"]] = None,
-        **options: "Unpack[ChainOptions]",
-    ) -> Handle[R_co]:
+        task_id: str | None = None,
+        if_exists: Literal["keep"] | None = None,
+        **options: Unpack[ChainOptions],
+    ) -> Handle[R]:
         """Stores the group and all its members, and returns the handle of the final job.
 
         With `if_exists="keep"`, an existing group with this id is completed if a crash left it
@@ -97,10 +93,10 @@ class Group(Generic[R_co]):
     async def aenqueue(
         self,
         *,
-        task_id: Optional[str] = None,
-        if_exists: Optional[Literal["keep"]] = None,
-        **options: "Unpack[ChainOptions]",
-    ) -> AsyncHandle[R_co]:
+        task_id: str | None = None,
+        if_exists: Literal["keep"] | None = None,
+        **options: Unpack[ChainOptions],
+    ) -> AsyncHandle[R]:
         """The asyncio version of `enqueue`. The members may be an async iterable."""
         app, fields = self._last.app, self._parse_options(options)
         submission = self._build_submission(task_id, if_exists, fields)
@@ -123,7 +119,7 @@ class Group(Generic[R_co]):
         return ChainChildren(children, fields) if fields else children
 
     def _build_submission(
-        self, task_id: Optional[str], if_exists: Optional[str], fields: dict[str, Any]
+        self, task_id: str | None, if_exists: str | None, fields: dict[str, Any]
     ) -> Submission:
         if self._last.name is not None or self._last.predecessors:
             why = "only a member can have a name or run after others: give this group a task_id"
@@ -153,7 +149,7 @@ class Children:
     of: All
     prefix: str = ""
     """Keeps the positional names of several `start_jobs` calls under one parent distinct."""
-    names: Optional[dict[str, object]] = None
+    names: dict[str, object] | None = None
     """The names that all of those calls have used so far."""
 
     def __iter__(self) -> Iterator[Child]:

@@ -131,7 +131,9 @@ class JobHandlers:
 
         def check(returned: object) -> object:
             tasks = current_batch()
-            return list(map(encode_outcome, tasks, check_outcomes(returned, len(tasks))))
+            return list(
+                map(encode_outcome, tasks, check_outcomes(returned, len(tasks)), strict=True)
+            )
 
         handler = self._chain(call, check, like=run, is_outermost=True)
         return Batch(handler, size=batch.size, wait=min(batch.wait, wait_max), read=read)

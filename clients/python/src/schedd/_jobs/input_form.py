@@ -7,7 +7,7 @@ would ignore one of its arguments, until the server says that no fitting worker 
 
 import hashlib
 import json
-from typing import Any, Optional
+from typing import Any
 
 from schedd._errors import SchedulerError
 from schedd._fields import TaskFields
@@ -25,7 +25,7 @@ DEPTH_MAX = 64
 
 
 class InputForm:
-    def __init__(self, schema: Optional[Json]) -> None:
+    def __init__(self, schema: Json | None) -> None:
         self._root = schema or {}
         self.schema_text = json.dumps(schema, separators=(",", ":")) if schema else None
         self.id = (
@@ -42,7 +42,7 @@ class InputForm:
             return fields
         return {**fields, "metadata": metadata}
 
-    def find_ignored_field(self, data: Any) -> Optional[str]:
+    def find_ignored_field(self, data: Any) -> str | None:
         """Returns the path of the first field of a valid input that this form does not have."""
         path = self._find(data, self._resolve(self._root), 0)
         return None if path is None else path.removeprefix(".")
@@ -54,7 +54,7 @@ class InputForm:
             return schema
         return dict(self._root.get("$defs", {}).get(schema["$ref"].removeprefix("#/$defs/"), {}))
 
-    def _find(self, data: Any, schema: Json, depth: int) -> Optional[str]:
+    def _find(self, data: Any, schema: Json, depth: int) -> str | None:
         if not isinstance(data, (dict, list)) or depth > DEPTH_MAX:
             return None
         if members := schema.get("anyOf") or schema.get("oneOf"):

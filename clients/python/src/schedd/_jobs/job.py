@@ -8,12 +8,18 @@ import functools
 import inspect
 import json
 import re
-import sys
 import uuid
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Generic, Optional, TypeVar, Union, cast
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Concatenate,
+    Self,
+    Unpack,
+    cast,
+)
 
 from schedd import _celery_names
 from schedd._async.handles import AsyncHandle
@@ -34,7 +40,7 @@ from schedd._jobs.options import (
     to_schedule_fields,
     to_task_fields,
 )
-from schedd._jobs.producer import JobCall, NewJob, Producer, R_co
+from schedd._jobs.producer import JobCall, NewJob, Producer
 from schedd._jobs.retry import ZERO_ATTEMPTS_ADVICE, has_zero_attempts
 from schedd._jobs.signature import JSON, Signature
 from schedd._sync.handles import Handle
@@ -43,16 +49,6 @@ from schedd._wire import Json, check_names, encode, resolve_hints
 from schedd._worker.batches import Batch
 from schedd._worker.options import FAILURE_SUFFIX
 from schedd.models import Callback, Schedule, Target, WorkerTarget
-
-if TYPE_CHECKING:
-    from typing_extensions import Concatenate, ParamSpec, Self, Unpack
-elif sys.version_info >= (3, 10):
-    from typing import ParamSpec
-else:
-    ParamSpec = TypeVar
-
-P = ParamSpec("P")
-R = TypeVar("R")
 
 # A handler's name may have 128 characters, and the failure handler appends ":failure" to the job's.
 NAME_CHARACTERS_MAX = 120
@@ -67,18 +63,18 @@ class Definition:
     name: str
     options: JobOptions
     signature: Signature
-    batch: Optional[Batch]
-    digest: Optional[Digest]
+    batch: Batch | None
+    digest: Digest | None
     may_retry: Callable[[BaseException], object]
     """Says whether the job's `retry_on` allows a retry after an exception."""
-    run: Optional[Callable[..., Any]] = None
+    run: Callable[..., Any] | None = None
     is_declaration: bool = True
-    own_on_failure: Optional[Callable[..., Any]] = None
-    default_on_failure: Optional[Callable[..., Any]] = None
+    own_on_failure: Callable[..., Any] | None = None
+    default_on_failure: Callable[..., Any] | None = None
     """The application's failure handler, which gets only the JobFailed."""
 
     @property
-    def on_failure(self) -> Optional[Callable[..., Any]]:
+    def on_failure(self) -> Callable[..., Any] | None:
         # A job that another program implements is left to that program's failure handler.
         return self.own_on_failure or (self.default_on_failure if self.run else None)
 
@@ -91,7 +87,7 @@ class Definition:
         return self.on_failure is not None or self.options.get("has_failure_handler", False)
 
 
-class Job(Generic[P, R]):
+class Job[**P, R]:
     """A function decorated by `@app.job`. Calling it directly runs it in the current process."""
 
     if not TYPE_CHECKING:
@@ -102,8 +98,8 @@ class Job(Generic[P, R]):
         app: Producer,
         function: Callable[..., Any],
         options: JobOptions,
-        batch: Optional[Batch],
-        digest: Optional[Digest],
+        batch: Batch | None,
+        digest: Digest | None,
     ) -> None:
         _celery_names.refuse_celery_options(options)
         check_names(JobOptions, options)
@@ -231,8 +227,8 @@ class Job(Generic[P, R]):
         return self._open_async_schedules().list(self._app.name, self._list_queue_names())
 
     def implement(
-        self, function: Callable[P, Union[R, Coroutine[Any, Any, R]]], /
-    ) -> Callable[P, Union[R, Coroutine[Any, Any, R]]]:
+        self, function: Callable[P, R | Coroutine[Any, Any, R]], /
+    ) -> Callable[P, R | Coroutine[Any, Any, R]]:
         """Decorates the function that implements a job declared with `@app.declaration`."""
         if self._definition.run is not None:
             raise TypeError(f"the job {self.name} is implemented already")
@@ -407,7 +403,7 @@ class Job(Generic[P, R]):
         encode_schedule(fields)
         return cast(ScheduleFields, fields)
 
-    def _build_own_schedule(self) -> Optional[ScheduleFields]:
+    def _build_own_schedule(self) -> ScheduleFields | None:
         options = self._definition.options
         when = _pick_options(options, When)
         if not when or is_schedule_off(when):
@@ -422,18 +418,18 @@ class Job(Generic[P, R]):
 
 
 @dataclass(frozen=True)
-class Step(Generic[R_co]):
+class Step[R]:
     """A job that waits for one of its arguments, which a chain supplies. `job.step` returns it."""
 
     _job: Job[..., Any]
     _arguments: Mapping[str, object]
-    _name: Optional[str] = None
+    _name: str | None = None
 
-    def named(self, name: str) -> Step[R_co]:
+    def named(self, name: str) -> Step[R]:
         """Names the last step, and with it the whole chain as a member of a group."""
         return replace(self, _name=name)
 
-    def _link_to(self, previous: str) -> JobCall[R_co]:
+    def _link_to(self, previous: str) -> JobCall[R]:
         job = self._job
         fields = job._run_hooks(job._build_step(self._arguments, previous), self._arguments)
         # A job that is only declared here may run in another language, which never has this form.
@@ -443,7 +439,7 @@ class Step(Generic[R_co]):
         return JobCall(fields, job._definition.signature, job._app, self._name)
 
 
-class CoroutineJob(Job[P, R]):
+class CoroutineJob[**P, R](Job[P, R]):
     """Tells type checkers that a direct call of an `async def` job has to be awaited."""
 
     if TYPE_CHECKING:

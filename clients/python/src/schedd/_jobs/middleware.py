@@ -10,7 +10,7 @@ import inspect
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
-from typing import Any, Literal, Union
+from typing import Any, Literal
 
 from schedd._async.runtime import await_fully
 from schedd._blocking import resolve_result
@@ -58,8 +58,8 @@ class JobRun:
 
 
 Around = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]
-Middleware = Callable[[JobRun], Union[Iterator[object], AbstractContextManager[object]]]
-RetryOn = Union[type[BaseException], Sequence[type[BaseException]], Callable[[Any], object]]
+Middleware = Callable[[JobRun], Iterator[object] | AbstractContextManager[object]]
+RetryOn = type[BaseException] | Sequence[type[BaseException]] | Callable[[Any], object]
 
 
 class InvalidMiddleware(RuntimeError):
@@ -100,7 +100,7 @@ def forbids_retry(
         return False
     try:
         return not may_retry(error)
-    except (Exception, asyncio.CancelledError):
+    except Exception, asyncio.CancelledError:
         logger.exception("retry_on has failed, so task %s is retried", task.task_id)
         return False
 

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any, Literal, Optional, cast
+from typing import Any, Literal, cast
 
 from schedd import models
 from schedd._durations import parse_duration
@@ -27,16 +27,16 @@ class Monthly:
 
     day: int
     at: str = "00:00"
-    short_months: Optional[Literal["last-day", "skip"]] = None
+    short_months: Literal["last-day", "skip"] | None = None
 
 
 @dataclass(frozen=True)
 class Digest:
     """The settings of a digest job, whose events the server collects into a single task."""
 
-    key: Optional[Callable[[Any], object]]
+    key: Callable[[Any], object] | None
     wait: timedelta
-    count_max: Optional[int]
+    count_max: int | None
 
     def __post_init__(self) -> None:
         if self.wait <= timedelta():
@@ -56,7 +56,7 @@ class Digest:
 class When(ScheduleOptions, total=False):
     """When a schedule runs. It needs exactly one of `cron`, `every`, `monthly` and `rrule`."""
 
-    monthly: Optional[Monthly]
+    monthly: Monthly | None
     immediately: bool
     """Starts an extra run at once if the schedule is new. Only `job.schedule` takes it."""
 
@@ -64,7 +64,7 @@ class When(ScheduleOptions, total=False):
 class JobDefaults(TaskOptions, total=False):
     """The options that an application can set for all its jobs. Each job can override them."""
 
-    retry_on: Optional[RetryOn]
+    retry_on: RetryOn | None
     """The exceptions that are retried, or a function that decides. By default all are."""
     strict: bool
     """Refuses what the job otherwise warns of once, such as an argument that would arrive changed.

@@ -8,7 +8,7 @@ import inspect
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Generic, Optional, TypedDict, TypeVar, Union, cast
+from typing import Any, TypedDict, cast
 
 from schedd._async import handles as async_handles
 from schedd._async.client import AsyncClient
@@ -24,14 +24,11 @@ from schedd._sync.client import Client
 from schedd._sync.handles import Handle, send
 from schedd._wire import Json
 
-R = TypeVar("R")
-R_co = TypeVar("R_co", covariant=True)
-
 
 class Connection(TypedDict, total=False):
     """The connection options of an application. They mean the same as in `Client`."""
 
-    endpoints: Union[str, Sequence[str]]
+    endpoints: str | Sequence[str]
     """The default is `SCHEDD_ENDPOINTS`, or else 127.0.0.1:7402."""
     api_key: ApiKey
     """The default is `SCHEDD_API_KEY`."""
@@ -43,13 +40,13 @@ class Connection(TypedDict, total=False):
 
 
 @dataclass(frozen=True)
-class JobCall(Generic[R_co]):
+class JobCall[R]:
     """A job with checked arguments, for `app.enqueue_many` or as a member of a group."""
 
     fields: TaskFields
     signature: Signature
-    app: "Producer"
-    name: Optional[str] = None
+    app: Producer
+    name: str | None = None
     predecessors: Sequence[str] = ()
     run_if_failed: bool = False
 
@@ -59,11 +56,11 @@ class JobCall(Generic[R_co]):
         payload = cast(bytes, self.fields.get("payload", b""))
         return self.signature.flatten(self.signature.decode_arguments(payload))
 
-    def named(self, name: str) -> "JobCall[R_co]":
+    def named(self, name: str) -> JobCall[R]:
         """Names the call within its group, as by a customer's id. The default is its position."""
         return replace(self, name=name)
 
-    def after(self, *names: str, run_if_failed: bool = False) -> "JobCall[R_co]":
+    def after(self, *names: str, run_if_failed: bool = False) -> JobCall[R]:
         """Makes the call wait until the earlier members with these names have ended."""
         return replace(self, predecessors=(*self.predecessors, *names), run_if_failed=run_if_failed)
 
@@ -78,7 +75,7 @@ class NewJob:
     """The arguments by name, with defaults. A chain's step lacks the result that it waits for."""
     labels: dict[str, str]
     metadata: dict[str, str]
-    task_id: Optional[str] = None
+    task_id: str | None = None
     """The id that the task will have, or None if that is not known yet.
 
     `enqueue` chooses it, unless the cluster has to: for a digest, and with `dedupe`, `ordering_key`
@@ -111,10 +108,10 @@ class Producer:
     name: str
 
     def __init__(self, connection: Connection) -> None:
-        self._client: Optional[Client]
-        self._async_client: Optional[AsyncClient]
+        self._client: Client | None
+        self._async_client: AsyncClient | None
         self._enqueue_hooks: list[EnqueueHook] = []
-        self._time_zone: Optional[str] = None
+        self._time_zone: str | None = None
         self._connect(connection)
 
     @property
@@ -130,8 +127,8 @@ class Producer:
         self._async_client._calls.find_own_queue = self._find_own_queue
         return self._async_client
 
-    def enqueue_many(
-        self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
+    def enqueue_many[R](
+        self, calls: Iterable[JobCall[R]], *, request_id: str | None = None
     ) -> list[Handle[R]]:
         """Enqueues the calls that `job.prepare` has returned, in as few requests as possible.
 
@@ -142,11 +139,11 @@ class Producer:
         submission = Submission([call.fields for call in given], request_id)
         if not self._join_transaction(functools.partial(send, self.client, submission), submission):
             send(self.client, submission)
-        pairs = zip(submission.receipts, given)
+        pairs = zip(submission.receipts, given, strict=True)
         return [Handle(self.client, receipt, call.signature) for receipt, call in pairs]
 
-    async def aenqueue_many(
-        self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
+    async def aenqueue_many[R](
+        self, calls: Iterable[JobCall[R]], *, request_id: str | None = None
     ) -> list[AsyncHandle[R]]:
         """The asyncio version of `enqueue_many`."""
         given = _check_calls(calls)
@@ -154,10 +151,10 @@ class Producer:
         later = functools.partial(send, self.client, submission)
         if not await self._ajoin_transaction(later, submission):
             await async_handles.send(self.async_client, submission)
-        pairs = zip(submission.receipts, given)
+        pairs = zip(submission.receipts, given, strict=True)
         return [AsyncHandle(self.async_client, receipt, call.signature) for receipt, call in pairs]
 
-    def status(self, task_id: str) -> Optional[JobStatus]:
+    def status(self, task_id: str) -> JobStatus | None:
         """Reads the task of any job, without waiting. Returns None if no task has this id."""
         try:
             return JobStatus(self.client.tasks.get(task_id))
@@ -166,7 +163,7 @@ class Producer:
                 raise
             return None
 
-    async def astatus(self, task_id: str) -> Optional[JobStatus]:
+    async def astatus(self, task_id: str) -> JobStatus | None:
         """The asyncio version of `status`."""
         try:
             return JobStatus(await self.async_client.tasks.get(task_id))
@@ -175,7 +172,7 @@ class Producer:
                 raise
             return None
 
-    def _connect(self, connection: Connection, test_id: Optional[str] = None) -> None:
+    def _connect(self, connection: Connection, test_id: str | None = None) -> None:
         """Sets the connection. `test_id` prefixes `once` keys, so tests can share a database."""
         self._connection = connection
         self._test_id = test_id
@@ -187,28 +184,28 @@ class Producer:
     def _list_queues(self) -> dict[str, QueueFields]:
         raise NotImplementedError
 
-    def _find_own_queue(self, queue_id: str) -> Optional[Json]:
+    def _find_own_queue(self, queue_id: str) -> Json | None:
         raise NotImplementedError
 
     # The application of the Django integration overrides the methods below.
 
-    def _choose_time_zone(self, job: str) -> Optional[str]:
+    def _choose_time_zone(self, job: str) -> str | None:
         """Returns the zone for a schedule of the job that names none. None means UTC."""
         return self._time_zone
 
     def _join_transaction(
-        self, write: Callable[[], object], submission: Optional[Submission] = None
+        self, write: Callable[[], object], submission: Submission | None = None
     ) -> bool:
         """Defers `write` to the commit of the caller's transaction. Returns False without one."""
         return False
 
     async def _ajoin_transaction(
-        self, write: Callable[[], object], submission: Optional[Submission] = None
+        self, write: Callable[[], object], submission: Submission | None = None
     ) -> bool:
         return False
 
 
-def _check_calls(calls: Iterable[JobCall[R]]) -> list[JobCall[R]]:
+def _check_calls[R](calls: Iterable[JobCall[R]]) -> list[JobCall[R]]:
     given = list(calls)
     for at, call in enumerate(given):
         if not isinstance(call, JobCall):

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Optional, Union, cast
+from typing import Any, cast
 
 from schedd import models
 from schedd._durations import Duration, parse_duration
@@ -17,17 +17,17 @@ ZERO_ATTEMPTS_ADVICE = (
 class Retry:
     """How a job is retried. The queue's policy supplies whatever is not set."""
 
-    attempts: Optional[int] = None
+    attempts: int | None = None
     """The maximum number of attempts, including the first. -1 means as many as `max_age` allows."""
-    after: Optional[Sequence[Duration]] = None
+    after: Sequence[Duration] | None = None
     """The wait before each retry, such as `["1d", "3d"]`. An empty list means no retries."""
-    min_backoff: Optional[Duration] = None
-    max_backoff: Optional[Duration] = None
+    min_backoff: Duration | None = None
+    max_backoff: Duration | None = None
     backoff_multiplier: float = 0.0
-    max_age: Optional[Duration] = None
-    jitter: Optional[float] = None
+    max_age: Duration | None = None
+    jitter: float | None = None
     """The random share of each backoff, from 0 to 1."""
-    rules: Sequence[Union[models.RetryRule, Mapping[str, object]]] = ()
+    rules: Sequence[models.RetryRule | Mapping[str, object]] = ()
     """The server's rules for failures, as in `{"kinds": ["timeout"], "action": "fail"}`."""
 
 

@@ -7,10 +7,10 @@ arrive changed, is treated in the same way only if the job is strict (CLIENT-26)
 
 import contextlib
 import inspect
-import sys
+from annotationlib import Format
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
-from typing import Any, NamedTuple, Optional, Union, get_args
+from typing import Any, NamedTuple, Union, get_args
 
 from schedd._callbacks import get_logger
 from schedd._content import OMITTED_PREFIX, RESULT_BYTES_MAX, Content, omitted_result
@@ -46,7 +46,7 @@ class InvalidResult(NonRetryableError):
 class Codecs(NamedTuple):
     input: Codec
     result: Codec
-    build_input: Callable[[Optional[str]], Codec]
+    build_input: Callable[[str | None], Codec]
     """Builds a codec like `input` that does not require the named parameter."""
 
 
@@ -63,7 +63,7 @@ class Signature:
         *,
         is_batch: bool,
         is_digest: bool = False,
-        strict: Optional[bool] = None,
+        strict: bool | None = None,
         injected: Sequence[str] = (),
     ) -> None:
         self.strictness = Strictness(name, strict)
@@ -116,7 +116,7 @@ class Signature:
             codecs[self._var_positional] = build_collection_codec(tuple, rest)
         required = [key for key in codecs if key != self._var_positional and self._is_needed(key)]
 
-        def build_input(missing: Optional[str]) -> Codec:
+        def build_input(missing: str | None) -> Codec:
             return build_record_codec(codecs, [key for key in required if key != missing], others)
 
         return Codecs(build_input(None), result, build_input)
@@ -134,7 +134,7 @@ class Signature:
             # A parameter such as a callback can still be used in direct calls of the function.
             return _build_refusing_codec(str(error), self._parameters[key].default is None)
 
-    def build_input_schema(self) -> Optional[Json]:
+    def build_input_schema(self) -> Json | None:
         """Returns the JSON Schema of a payload, or None if a type cannot be described."""
         return _build_schema(self._codecs.input)
 
@@ -142,7 +142,7 @@ class Signature:
     def form(self) -> InputForm:
         return InputForm(self.build_input_schema())
 
-    def find_ignored_field(self, payload: bytes, *, is_digest: bool) -> Optional[str]:
+    def find_ignored_field(self, payload: bytes, *, is_digest: bool) -> str | None:
         """Returns the path of the first field of a valid payload that decoding would ignore."""
         data = self._parse_payload(payload)
         inputs = data if is_digest and isinstance(data, list) else [data]
@@ -153,7 +153,7 @@ class Signature:
     ) -> dict[str, object]:
         by_position = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
         names = [key for key, one in self._parameters.items() if one.kind in by_position]
-        named = dict(zip(names, args))
+        named = dict(zip(names, args, strict=False))
         if len(args) > len(names):
             if self._var_positional is None:
                 why = f"the job {self._name} takes {len(names)} by position, not {len(args)}"
@@ -170,7 +170,7 @@ class Signature:
             raise invalid_argument("arguments", f"the job {self._name} takes one item, by position")
         return {**named, **kwargs}
 
-    def encode_payload(self, named: Mapping[str, object], missing: Optional[str] = None) -> bytes:
+    def encode_payload(self, named: Mapping[str, object], missing: str | None = None) -> bytes:
         """Encodes arguments, or raises INVALID_ARGUMENT. The worker fills in omitted defaults.
 
         `missing` names a parameter that need not be given, because a chain supplies it later.
@@ -235,7 +235,7 @@ class Signature:
         The call then works whether the decorator injects by position or by keyword.
         """
         kept = len(args) - len(self._after_injected)
-        return args[:kept], {**dict(zip(self._after_injected, args[kept:])), **kwargs}
+        return args[:kept], {**dict(zip(self._after_injected, args[kept:], strict=False)), **kwargs}
 
     def decode_arguments(self, payload: bytes, what: str = "the payload") -> inspect.BoundArguments:
         """Decodes a payload to the job's arguments, or raises InvalidPayload."""
@@ -308,7 +308,7 @@ class Signature:
             text = "the job %s has completed, but nobody can read its result: %s"
             logger.warning(text, self._name, why)
 
-    def decode_result(self, result: Optional[TaskResult]) -> Any:
+    def decode_result(self, result: TaskResult | None) -> Any:
         """Decodes a stored result, or raises `TypeMismatch`."""
         if result is not None and result.truncated:
             note = result.data.decode(errors="replace")
@@ -327,12 +327,8 @@ def to_content(data: object) -> Content:
 
 
 def _read_signature(function: Callable[..., Any]) -> inspect.Signature:
-    if sys.version_info >= (3, 14):
-        from annotationlib import Format
-
-        # By default this would evaluate the annotations, which may name classes defined later.
-        return inspect.signature(function, annotation_format=Format.FORWARDREF)
-    return inspect.signature(function)
+    # By default this would evaluate the annotations, which may name classes defined later.
+    return inspect.signature(function, annotation_format=Format.FORWARDREF)
 
 
 def _drop_parameters(signature: inspect.Signature, injected: Sequence[str]) -> inspect.Signature:
@@ -367,7 +363,7 @@ def _build_refusing_codec(why: str, is_optional: bool) -> Codec:
     return build_union_codec([Codec(refuse, refuse, lambda _: {"not": {}})], is_optional)
 
 
-def _build_schema(codec: Codec) -> Optional[Json]:
+def _build_schema(codec: Codec) -> Json | None:
     defs: Json = {}
     try:
         schema = {**codec.describe(defs), **({"$defs": defs} if defs else {})}
@@ -383,4 +379,4 @@ def _find_item_type(hint: Any) -> Any:
     (item,) = get_args(hint)[:1] or (Any,)
     members = get_args(item)
     kept = [one for one in members if not (isinstance(one, type) and BaseException in one.__mro__)]
-    return item if len(kept) == len(members) else Union[tuple(kept or [None])]
+    return item if len(kept) == len(members) else Union[*kept or [None]]

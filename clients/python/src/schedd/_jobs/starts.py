@@ -6,7 +6,6 @@ the job would complete with only some of its children (CLIENT-24).
 
 import re
 import threading
-from typing import Optional, Union
 
 from schedd._errors import SchedulerError
 from schedd._jobs.groups import All, Children, Member
@@ -22,7 +21,7 @@ class InvalidGroup(NonRetryableError):
 class Start:
     """One call of `start_jobs`. Send its children inside a `with` block, which records errors."""
 
-    def __init__(self, task: WorkerTask, what: Union[All, Member]) -> None:
+    def __init__(self, task: WorkerTask, what: All | Member) -> None:
         # Starts are numbered. A later attempt skips a stored step, so the next start would get this
         # one's number, and its children would be mistaken for those that exist.
         step = running_step.get()
@@ -30,7 +29,7 @@ class Start:
             raise InvalidGroup("a step cannot start children: call start_jobs outside the step")
         members = what if isinstance(what, All) else All([what])
         self.policy = members._policy
-        self.error: Optional[Exception] = RuntimeError("start_jobs has not finished: wait for it")
+        self.error: Exception | None = RuntimeError("start_jobs has not finished: wait for it")
         with _lock:
             starts = task._starts
             self._names: dict[str, object] = starts[0]._names if starts else {}
@@ -45,7 +44,7 @@ class Start:
     def __enter__(self) -> None:
         pass
 
-    def __exit__(self, _: object, error: Optional[BaseException], __: object) -> None:
+    def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
         if error is not None:
             # The attempt will fail and be retried. Forget the names, or a handler that repeats this
             # start would get a duplicate-name error, which would make the failure permanent.

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Optional
+from typing import Any
 
 from schedd._content import decode_result
 from schedd._jobs.calls import JobFailed, build_job_failure, job_name_of
@@ -36,7 +36,7 @@ class JobStatus:
         return self.task.metadata
 
     @property
-    def progress(self) -> Optional[Progress]:
+    def progress(self) -> Progress | None:
         """The progress of the running attempt, if it has reported any."""
         return TaskUpdate(self.task).progress
 
@@ -52,6 +52,6 @@ class JobStatus:
         return decode_result(stored.data, stored.content_type, stored.truncated)
 
     @property
-    def failure(self) -> Optional[JobFailed]:
+    def failure(self) -> JobFailed | None:
         """Why the job has ended without completing, if it has."""
         return build_job_failure(self.task) if self.ended and self.state != "COMPLETED" else None

@@ -1,7 +1,6 @@
 """Decides what happens to a likely mistake that an earlier release accepted (CLIENT-26)."""
 
 import os
-from typing import Optional
 
 from schedd._callbacks import get_logger
 from schedd._errors import invalid_argument
@@ -13,7 +12,7 @@ logger = get_logger("schedd.app")
 class Strictness:
     """Warns once about each kind of mistake in one job, or refuses it if the job is `strict`."""
 
-    def __init__(self, job: str, strict: Optional[bool]) -> None:
+    def __init__(self, job: str, strict: bool | None) -> None:
         given = encode(bool, strict, "strict")
         self.is_strict: bool = os.environ.get("SCHEDD_STRICT") == "1" if given is None else given
         self._job = job

@@ -3,14 +3,11 @@
 It declares them before its first poll, and then about once a minute.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools
 import random
 from collections.abc import Mapping
-from typing import Optional
 
 from schedd._callbacks import get_logger
 from schedd._errors import SchedulerError
@@ -41,7 +38,7 @@ class AppWorker(AsyncWorker):
         self,
         client: Client,
         handlers: Mapping[str, Handler],
-        declaration: Optional[Declaration],
+        declaration: Declaration | None,
         options: WorkerOptions,
         jobs: JobSettings,
         running: RunningJobs,
@@ -49,8 +46,8 @@ class AppWorker(AsyncWorker):
         self._set_up(client, handlers, options, jobs)
         self._declaration = declaration
         self._running = running
-        self._retries: Optional[Retries] = None
-        self._declare_failure: Optional[SchedulerError] = None
+        self._retries: Retries | None = None
+        self._declare_failure: SchedulerError | None = None
 
     @property
     def is_outdated(self) -> bool:
@@ -109,7 +106,8 @@ class AppWorker(AsyncWorker):
                 if not accepted.done():
                     accepted.set_result(None)
                 with contextlib.suppress(asyncio.TimeoutError):
-                    await asyncio.wait_for(self._stop_requested.wait(), compute_retry_pause(error))
+                    async with asyncio.timeout(compute_retry_pause(error)):
+                        await self._stop_requested.wait()
 
     async def _keep_declaring(self) -> None:
         """Repeats the declaration, as clusters before 0.7.0 do not apply deferred changes."""
@@ -120,7 +118,7 @@ class AppWorker(AsyncWorker):
             except SchedulerError as error:
                 self._report_error(error)
 
-    async def _declare(self, retries: Optional[Retries]) -> None:
+    async def _declare(self, retries: Retries | None) -> None:
         if self._declaration is None:
             return
         calls = self._context.calls

@@ -9,7 +9,7 @@ import json
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from schedd._content import RESULT_BYTES_MAX, TEXT, encode_result
 
@@ -34,7 +34,7 @@ _FRAMING = {
 class Answer:
     """A handler's return value with its own status or headers. A 2xx status completes the task."""
 
-    status: Optional[int] = None
+    status: int | None = None
     """The default is 200, or 204 if there is no body."""
     headers: Mapping[str, str] = field(default_factory=dict)
     body: object = None

@@ -11,7 +11,7 @@ import time
 from collections import OrderedDict
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import NamedTuple, Optional, Union
+from typing import NamedTuple
 
 # This covers three days of retries, and the seven days in which a failed task can be redriven.
 KEEP = timedelta(days=10)
@@ -41,10 +41,10 @@ class Stale:
     token: int
 
 
-Result = Union[Done, Busy, Stale]
+Result = Done | Busy | Stale
 
 
-def explain_failed_claim(answer: Optional[str], known_token: int, token: int) -> Result:
+def explain_failed_claim(answer: str | None, known_token: int, token: int) -> Result:
     if answer is not None:
         return Done(answer)
     return Stale(known_token) if known_token > token else Busy()
@@ -52,7 +52,7 @@ def explain_failed_claim(answer: Optional[str], known_token: int, token: int) ->
 
 class _Entry(NamedTuple):
     token: int
-    answer: Optional[str]
+    answer: str | None
     expires: float
 
 
@@ -67,7 +67,7 @@ class MemoryTable:
         self._entries: OrderedDict[str, _Entry] = OrderedDict()
         self._held: dict[str, int] = {}
 
-    def claim(self, key: str, token: int) -> Optional[Result]:
+    def claim(self, key: str, token: int) -> Result | None:
         """Claims the key or returns why not. After None, the caller has to `release` the key."""
         with self._lock:
             now = time.monotonic()
@@ -85,7 +85,7 @@ class MemoryTable:
             self._held[key] = token
             return None
 
-    def release(self, key: str, answer: Optional[str]) -> None:
+    def release(self, key: str, answer: str | None) -> None:
         with self._lock:
             expires = time.monotonic() + self._keep_seconds
             self._entries[key] = _Entry(self._held.pop(key), answer, expires)

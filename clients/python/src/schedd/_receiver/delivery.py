@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from schedd._wire import parse_time
 
@@ -52,7 +52,7 @@ class Delivery:
         return self.headers.get("content-type", "")
 
     @property
-    def scheduled_time(self) -> Optional[datetime]:
+    def scheduled_time(self) -> datetime | None:
         """When the task was due."""
         try:
             return parse_time(self.headers.get("scheduled-time", ""))
@@ -60,17 +60,17 @@ class Delivery:
             return None
 
     @property
-    def schedule_id(self) -> Optional[str]:
+    def schedule_id(self) -> str | None:
         """The id of the schedule that created the task, if any."""
         return self.headers.get("schedule-id")
 
     @property
-    def report_token(self) -> Optional[str]:
+    def report_token(self) -> str | None:
         """The token for `client.reports`, needed after answering 202 with `task-report-within`."""
         return self.headers.get("task-report-token")
 
     @property
-    def awaited(self) -> Optional[AwaitedCounts]:
+    def awaited(self) -> AwaitedCounts | None:
         """The counts of the children or predecessors that the task has waited for, if any."""
         if "task-awaited" not in self.headers:
             return None

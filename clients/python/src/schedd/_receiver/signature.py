@@ -6,8 +6,8 @@ import re
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
-from typing import Literal, Optional, Protocol, Union
+from datetime import UTC, datetime, timedelta
+from typing import Literal, Protocol
 
 # This limits the computation that one request can cause.
 SIGNATURES_MAX = 16
@@ -51,7 +51,7 @@ class Verifier:
 
     def __init__(
         self,
-        secrets: Union[str, Sequence[str]],
+        secrets: str | Sequence[str],
         *,
         tolerance: timedelta = timedelta(minutes=5),
         now: Callable[[], float] = time.time,
@@ -88,7 +88,7 @@ class Verifier:
             )
         if -age_ms > self._tolerance_ms:
             raise SignatureError("TOO_NEW", "webhook-timestamp is in the future: a clock is wrong")
-        return datetime.fromtimestamp(int(seconds), timezone.utc)
+        return datetime.fromtimestamp(int(seconds), UTC)
 
 
 def normalize_headers(headers: Headers) -> dict[str, str]:
@@ -152,11 +152,11 @@ def _build_asymmetric_key(key: bytes, field: str) -> _Key:
     return matches
 
 
-def _decode_signature(signature: str, version: str) -> Optional[bytes]:
+def _decode_signature(signature: str, version: str) -> bytes | None:
     return _decode_base64(signature[len(version) :]) if signature.startswith(version) else None
 
 
-def _decode_base64(text: str) -> Optional[bytes]:
+def _decode_base64(text: str) -> bytes | None:
     """Decodes strictly, and returns None for invalid input that b64decode would partly accept."""
     plain = text.rstrip("=")
     try:

@@ -5,7 +5,6 @@ import sqlite3
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from datetime import timedelta
-from typing import Union
 
 from schedd._receiver.claims import (
     KEEP,
@@ -33,7 +32,7 @@ class SqliteStore:
     """
 
     def __init__(
-        self, path: Union[str, "os.PathLike[str]"], *, table: str = TABLE, keep: timedelta = KEEP
+        self, path: str | os.PathLike[str], *, table: str = TABLE, keep: timedelta = KEEP
     ) -> None:
         if os.fspath(path) in ("", ":memory:"):
             raise ValueError("path: give a file, or use MemoryStore")

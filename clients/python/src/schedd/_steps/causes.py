@@ -1,7 +1,6 @@
 """Rebuilds the exception of a step that has failed in an earlier pass, or in another process."""
 
 import contextlib
-from typing import Optional
 
 
 class _Rebuilt(Exception):
@@ -34,7 +33,7 @@ def _derive_class(name: str, base: type[Exception]) -> type[Exception]:
     return type(name, (_Rebuilt, base), {"__module__": base.__module__})
 
 
-def _find_class(name: str) -> Optional[type[Exception]]:
+def _find_class(name: str) -> type[Exception] | None:
     seen: set[type[Exception]] = set()
     unread = [Exception]
     while unread:

@@ -7,7 +7,7 @@ of these effects, and gets back the result or the exception. `runner.py` carries
 import asyncio
 import threading
 from collections.abc import Callable, Generator
-from typing import Any, NamedTuple, Optional, Union
+from typing import Any, NamedTuple
 
 from schedd._wire import Json
 from schedd._worker.output import RunningStep
@@ -27,7 +27,7 @@ class LoopSignal:
     def clear(self) -> None:
         self._event.clear()
 
-    async def wait(self, seconds: Optional[float]) -> None:
+    async def wait(self, seconds: float | None) -> None:
         timer = None if seconds is None else self._loop.call_later(seconds, self._event.set)
         try:
             await self._event.wait()
@@ -36,7 +36,7 @@ class LoopSignal:
                 timer.cancel()
 
 
-Signal = Union[threading.Event, LoopSignal]
+Signal = threading.Event | LoopSignal
 
 
 class Request(NamedTuple):
@@ -52,7 +52,7 @@ class Work(NamedTuple):
 class Pause(NamedTuple):
     """Waits until the step's signal is set, or for this long."""
 
-    seconds: Optional[float] = None
+    seconds: float | None = None
     precedes_request: bool = False
 
 
@@ -62,5 +62,5 @@ class Settle(NamedTuple):
     seconds: float
 
 
-Effect = Union[Request, Work, Pause, Settle]
+Effect = Request | Work | Pause | Settle
 Plan = Generator[Effect, Any, Any]

@@ -1,7 +1,5 @@
 """The exceptions of a job's steps."""
 
-from typing import Optional
-
 from schedd._outcomes import NonRetryableError
 from schedd._raised import list_grouped
 
@@ -42,7 +40,7 @@ class StepPending(BaseException):
     """A step has no answer in this attempt. `except Exception` does not catch this."""
 
 
-def find_failed_step(error: Optional[BaseException], depth: int = DEPTH_MAX) -> Optional[str]:
+def find_failed_step(error: BaseException | None, depth: int = DEPTH_MAX) -> str | None:
     """Returns the name of the step whose failure has led to the exception, if one has."""
     if isinstance(error, (StepFailed, InvalidStep)):
         return error.step

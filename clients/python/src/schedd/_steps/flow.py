@@ -9,7 +9,6 @@ import asyncio
 import sys
 import threading
 from datetime import timedelta
-from typing import Optional
 
 from schedd._clock import monotonic
 from schedd._outcomes import Snooze
@@ -22,7 +21,7 @@ from schedd._worker.task import WorkerTask, running_tasks
 
 class StepFlow:
     def __init__(self, order: StepOrder, task: WorkerTask) -> None:
-        self.failure: Optional[BaseException] = None
+        self.failure: BaseException | None = None
         """The exception with which a step ends the attempt, whatever the job does."""
         self.is_suspended = False
         """Whether the pass has ended because a step has had no answer."""
@@ -127,8 +126,8 @@ class StepFlow:
             yield Pause(seconds)
 
     def _are_all_tasks_parked(self, ticket: Ticket) -> bool:
-        """Returns whether an async job surely has no branch left. It can tell from Python 3.12."""
-        if sys.version_info < (3, 12) or ticket.mode != "task" or self._order.has_threads:
+        """Returns whether an async job surely has no branch left."""
+        if ticket.mode != "task" or self._order.has_threads:
             return False
         parked = {one.taker for one in self._parked}
         return self.job in parked and not any(

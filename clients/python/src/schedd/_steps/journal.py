@@ -2,7 +2,6 @@
 
 import math
 from collections.abc import Sequence
-from typing import Optional
 
 from schedd._steps.errors import InvalidStep
 from schedd._steps.tickets import Ticket
@@ -26,7 +25,7 @@ class StepJournal:
         self._passed_turn = -1
         self._failed_turn = -1
 
-    def claim(self, given: str, kind: str, ticket: Ticket) -> tuple[str, Optional[JobStep]]:
+    def claim(self, given: str, kind: str, ticket: Ticket) -> tuple[str, JobStep | None]:
         """Gives a step its unique name, and finds what is stored under it."""
         if not isinstance(given, str) or not 0 < len(given.encode()) <= NAME_BYTES_MAX:
             raise InvalidStep(repr(given), f"its name must have 1 to {NAME_BYTES_MAX} bytes")
@@ -44,7 +43,7 @@ class StepJournal:
             raise InvalidStep(name, f"{why}; give the new step another name")
         return name, stored
 
-    def has_claimed(self, name: Optional[str]) -> bool:
+    def has_claimed(self, name: str | None) -> bool:
         return isinstance(name, str) and name in self._uses
 
     def position_of(self, name: str) -> int:
@@ -60,7 +59,7 @@ class StepJournal:
         """Returns whether the job has not asked for a step that has ended or is due for a retry."""
         return any(one.state != "WAITING" and one.name not in self._uses for one in self._list)
 
-    def free_names(self, asked_turn: int, failed_turn: Optional[int]) -> None:
+    def free_names(self, asked_turn: int, failed_turn: int | None) -> None:
         """Records that the job has got past a step. A failure ends a whole `asyncio.gather`."""
         if failed_turn is not None:
             self._failed_turn = failed_turn

@@ -5,7 +5,6 @@ the job cancel a branch in the first pass thus does so again, before that branch
 """
 
 import threading
-from typing import Optional
 
 from schedd._clock import monotonic
 from schedd._steps.effects import Pause, Plan, Request, Settle
@@ -36,7 +35,7 @@ class StepOrder:
         # This is the same while no thread is known. It is shorter, because a thread only has to
         # begin, and because a job without any pays it for each step that a deploy has removed.
         self._start_patience_seconds = grace_seconds / 4
-        self._starter: Optional[Ticket] = None
+        self._starter: Ticket | None = None
         self._queue: list[Ticket] = []
         self._storing: list[Ticket] = []
 
@@ -193,7 +192,7 @@ class StepOrder:
             self._patience_seconds = 0
             self._wake_first()
 
-    def _pass(self, ticket: Ticket, failed_turn: Optional[int]) -> None:
+    def _pass(self, ticket: Ticket, failed_turn: int | None) -> None:
         self._journal.free_names(ticket.turn, failed_turn)
         self._turn += 1
 

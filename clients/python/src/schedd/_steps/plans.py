@@ -7,7 +7,7 @@ import hashlib
 import re
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from typing import Any, Optional
+from typing import Any
 
 from schedd._batch import encode_new_task
 from schedd._clock import monotonic
@@ -40,7 +40,7 @@ GRACE_SECONDS_MAX = 1.0
 # An operator can fix these fields, for example by creating a queue, so they are retried.
 _FIXABLE_FIELD = re.compile(r"task\.(queue|target|callbacks|payload)\b")
 
-Act = Callable[[Ticket, str, Optional[JobStep]], Plan]
+Act = Callable[[Ticket, str, JobStep | None], Plan]
 """Plans the part that differs between kinds, for a step with this name and this stored state."""
 
 
@@ -86,7 +86,7 @@ class StepPlans:
             yield Request("saveStep", {"name": name, "uncaught": True})
 
     def run(
-        self, work: "functools.partial[Any]", ticket: Ticket, name: str, stored: Optional[JobStep]
+        self, work: functools.partial[Any], ticket: Ticket, name: str, stored: JobStep | None
     ) -> Plan:
         codec = _build_result_codec(name, work.func)
         if stored is not None and stored.state == "COMPLETED":
@@ -120,7 +120,7 @@ class StepPlans:
             self._task._stop.raise_if_set()
         return (yield from _save_result(name, codec, value, report))
 
-    def sleep(self, until: WaitEnd, ticket: Ticket, name: str, stored: Optional[JobStep]) -> Plan:
+    def sleep(self, until: WaitEnd, ticket: Ticket, name: str, stored: JobStep | None) -> Plan:
         if stored is not None:
             return
         field = "sleepUntil" if isinstance(until, datetime) else "sleep"
@@ -128,7 +128,7 @@ class StepPlans:
         raise StepPending
 
     def wait_for(
-        self, hint: object, timeout: WaitEnd, ticket: Ticket, name: str, stored: Optional[JobStep]
+        self, hint: object, timeout: WaitEnd, ticket: Ticket, name: str, stored: JobStep | None
     ) -> Plan:
         codec = _build_step_codec(name, hint)
         if stored is not None:
@@ -141,16 +141,14 @@ class StepPlans:
         yield Request("saveStep", {"name": name, field: _encode_wait_end(timeout, "timeout")})
         raise StepPending
 
-    def call(
-        self, job: JobCall[object], ticket: Ticket, name: str, stored: Optional[JobStep]
-    ) -> Plan:
+    def call(self, job: JobCall[object], ticket: Ticket, name: str, stored: JobStep | None) -> Plan:
         if stored is not None:
             return job.signature.decode_result(TaskResult(data=stored.result.encode()))
         yield _build_enqueue_request(name, job, awaits_result=True)
         raise StepPending
 
     def enqueue(
-        self, job: JobCall[object], ticket: Ticket, name: str, stored: Optional[JobStep]
+        self, job: JobCall[object], ticket: Ticket, name: str, stored: JobStep | None
     ) -> Plan:
         if stored is not None:
             return stored.task_id

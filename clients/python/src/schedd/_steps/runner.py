@@ -13,7 +13,7 @@ import weakref
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import Any, Optional
+from typing import Any
 
 from schedd._async.runtime import await_fully, run_shielded
 from schedd._errors import SchedulerError
@@ -41,9 +41,9 @@ class _PlanRun:
 
     plan: Plan
     value: Any = None
-    error: Optional[BaseException] = None
+    error: BaseException | None = None
 
-    def advance(self) -> Optional[Effect]:
+    def advance(self) -> Effect | None:
         """Returns the next effect. At the plan's end there is none, and `value` is its result."""
         try:
             return self.plan.send(self.value) if self.error is None else self.plan.throw(self.error)
@@ -54,12 +54,12 @@ class _PlanRun:
     def __enter__(self) -> None:
         pass
 
-    def __exit__(self, kind: object, error: Optional[BaseException], trace: object) -> bool:
+    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> bool:
         self.error = None if error is None else unwrap_frozen(error)
         return True
 
 
-_gathered: ContextVar[Optional[tuple["StepRunner", Branch]]] = ContextVar("branch", default=None)
+_gathered: ContextVar[tuple[StepRunner, Branch] | None] = ContextVar("branch", default=None)
 
 
 class StepRunner:
@@ -69,7 +69,7 @@ class StepRunner:
         self._task = task
         self._flow = plans.flow
         self._root = Branch()
-        self._job: Optional[asyncio.Task[Any]] = None
+        self._job: asyncio.Task[Any] | None = None
         self._may_cancel_job = True
         self._has_cancelled_job = False
         self._has_other_tasks = False
@@ -143,7 +143,7 @@ class StepRunner:
     def gather(self, functions: Sequence[Callable[[], object]]) -> list[Any]:
         ticket, results, errors = self._build_blocking_ticket(), [], []
         branches = [Branch(ticket.branch, is_halted=ticket.branch.is_halted) for _ in functions]
-        for function, branch in zip(functions, branches):
+        for function, branch in zip(functions, branches, strict=True):
             token = _gathered.set((self, branch))
             try:
                 results.append(function())
@@ -171,7 +171,7 @@ class StepRunner:
         is_inline = asyncio._get_running_loop() is not None
         return Ticket(branch, thread, threading.Event(), "inline" if is_inline else "thread")
 
-    def _find_cohort(self, own: "asyncio.Task[Any]") -> int:
+    def _find_cohort(self, own: asyncio.Task[Any]) -> int:
         if own not in self._cohorts:
             self._cohort_count += 1
             for task in asyncio.all_tasks():
@@ -191,7 +191,7 @@ class StepRunner:
         flow = self._flow
         try:
             yield
-        except (Exception, StepPending, asyncio.CancelledError):
+        except Exception, StepPending, asyncio.CancelledError:
             if flow.failure is None and not flow.is_suspended:
                 raise
         if flow.is_suspended:
@@ -204,8 +204,8 @@ class StepRunner:
         self._may_cancel_job = False
         self._flow.finish()
         if self._has_cancelled_job:
-            # Python counts the cancellations of a task since 3.11.
-            getattr(self._job, "uncancel", lambda: None)()
+            assert self._job is not None
+            self._job.uncancel()
         with self.plans.order.lock:
             takers = [ticket.taker for ticket in self._flow.busy]
         running = [taker for taker in takers if isinstance(taker, asyncio.Task)]
@@ -217,7 +217,7 @@ class StepRunner:
         if len(running) < len(takers) and self._task._stop.cause is None:
             await asyncio.to_thread(self._flow.wait_for_threads)
 
-    def _carry_out(self, plan: Plan, ticket: Optional[Ticket] = None) -> Any:
+    def _carry_out(self, plan: Plan, ticket: Ticket | None = None) -> Any:
         run = _PlanRun(plan)
         while (effect := run.advance()) is not None:
             with run:
@@ -231,7 +231,7 @@ class StepRunner:
                     ticket.signal.wait(effect.seconds)
         return run.value
 
-    async def _acarry_out(self, plan: Plan, ticket: Optional[Ticket] = None) -> Any:
+    async def _acarry_out(self, plan: Plan, ticket: Ticket | None = None) -> Any:
         """A cancellation waits until the step is stored, or its finished work would be repeated."""
         run, deferred = _PlanRun(plan), None
         try:
@@ -253,7 +253,7 @@ class StepRunner:
                 raise deferred
         return run.value
 
-    async def _outlast_cancels(self, doing: "asyncio.Future[Any]") -> Optional[BaseException]:
+    async def _outlast_cancels(self, doing: asyncio.Future[Any]) -> BaseException | None:
         """Waits for the future, and returns the cancellation that has come meanwhile, if any."""
         cancel = None
         while not doing.done():
@@ -265,7 +265,7 @@ class StepRunner:
                     doing.cancel()
         return cancel
 
-    async def _ado(self, effect: Effect, ticket: Optional[Ticket]) -> Any:
+    async def _ado(self, effect: Effect, ticket: Ticket | None) -> Any:
         if isinstance(effect, Work):
             return await self._awork(effect)
         if isinstance(effect, Request):

@@ -2,7 +2,7 @@
 
 import threading
 from dataclasses import dataclass, field
-from typing import Literal, Optional
+from typing import Literal
 
 from schedd._steps.effects import Signal
 
@@ -11,13 +11,13 @@ from schedd._steps.effects import Signal
 class Branch:
     """The job itself, or a branch of `gather`, which takes no more steps after StepPending."""
 
-    parent: Optional["Branch"] = None
+    parent: Branch | None = None
     thread: threading.Thread = field(default_factory=threading.current_thread)
     is_halted: bool = False
     is_joined: bool = False
     """Whether its `gather` has returned."""
 
-    def follows(self, earlier: "Branch") -> bool:
+    def follows(self, earlier: Branch) -> bool:
         """Returns whether this branch always comes to its steps after those of the earlier one."""
         while earlier.is_joined and earlier.parent is not None:
             earlier = earlier.parent
@@ -34,7 +34,7 @@ class Ticket:
     signal: Signal
     mode: Literal["task", "thread", "inline"]
     """An inline step blocks an event loop, so it must not wait for other steps."""
-    cohort: Optional[int] = None
+    cohort: int | None = None
     """This is the same for asyncio tasks that were started together."""
     is_wait: bool = False
     turn: int = 0

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, NoReturn, TypeVar
+from typing import TYPE_CHECKING, NoReturn
 
 from schedd._sync.client import Client
 from schedd._jobs.calls import MemberFailure, MemberResult
@@ -16,8 +16,6 @@ from schedd.models import AttemptError, AwaitedTask, GroupProgress
 
 if TYPE_CHECKING:
     from schedd._jobs.job import Job
-
-R = TypeVar("R")
 
 
 class AwaitedJobs:
@@ -38,14 +36,14 @@ class AwaitedJobs:
         self._groups = client.groups
         self._task = task
 
-    def results(self, job: Job[..., R]) -> Iterator[MemberResult[R]]:
+    def results[R](self, job: Job[..., R]) -> Iterator[MemberResult[R]]:
         """Yields the completed members that ran `job`, in order, decoded by its annotations."""
         for one in self._groups.awaited(self._task, states=["COMPLETED"]):
             if one.handler == job.name:
                 arguments = _decode_arguments(job, one)
                 yield MemberResult(one.name, one.task_id, arguments, _decode_result(job, one))
 
-    def result(self, job: Job[..., R], name: str) -> R:
+    def result[R](self, job: Job[..., R], name: str) -> R:
         """Returns the result of one member, which must have completed.
 
         This scans the members in order, so use `results` to read many of them.
@@ -64,7 +62,7 @@ class AwaitedJobs:
             yield MemberFailure(one.name, one.task_id, one.handler, *how)
 
 
-def _decode_arguments(job: Job[..., R], one: AwaitedTask) -> Mapping[str, object]:
+def _decode_arguments[R](job: Job[..., R], one: AwaitedTask) -> Mapping[str, object]:
     # A step of a chain does not store its input, which is the result of another task.
     if one.content_type == CHAINED:
         return {}
@@ -92,7 +90,7 @@ class _LostArguments(Mapping[str, object]):
     __getitem__ = __iter__ = __len__ = _fail
 
 
-def _decode_result(job: Job[..., R], one: AwaitedTask) -> R:
+def _decode_result[R](job: Job[..., R], one: AwaitedTask) -> R:
     if one.state != "COMPLETED":
         raise InvalidResult(f'"{one.name}" is {one.state}, and has no result')
     try:

@@ -1,8 +1,6 @@
 # Generated from _async/batches.py by `npm run generate`; do not edit.
 """Sends the items of `create_many` in batches, and retries items that had a transient error."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 
@@ -53,7 +51,7 @@ class Batches:
                 for item in batch:
                     item.record(error)
                 return
-            for item, result in zip(batch, results):
+            for item, result in zip(batch, results, strict=False):
                 outcome = decode(BatchResult, result)
                 item.id = result.get(f"{self._kind}Id") or item.id
                 item.existing = outcome.existing

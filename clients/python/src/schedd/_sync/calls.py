@@ -5,7 +5,6 @@ import contextlib
 import uuid
 from collections.abc import Callable, Iterator
 from datetime import timedelta
-from typing import Optional, TypeVar
 
 from schedd._blocking import Transport, Interruption, sleep
 from schedd._clock import monotonic
@@ -18,8 +17,6 @@ from schedd._warnings import report_warnings
 from schedd._wire import Json, decode, encode
 from schedd.models import Task
 
-T = TypeVar("T")
-
 # Long polls are kept short, because a silent node is only noticed when a poll times out.
 POLL_SECONDS_MAX = 3.0
 REFUSED_PAUSE_SECONDS_MIN = 1.0
@@ -30,19 +27,19 @@ class Calls:
     def __init__(self, settings: Settings, transport: Transport) -> None:
         self.settings = settings
         self.transport = transport
-        self.watch_result: Optional[Callable[[Optional[Task], bool], None]] = None
+        self.watch_result: Callable[[Task | None, bool], None] | None = None
         """A test cluster sets this, to raise a job's exception in a handle that waits for it."""
-        self.find_own_queue: Callable[[str], Optional[Json]] = lambda _: None
+        self.find_own_queue: Callable[[str], Json | None] = lambda _: None
         """An application sets this. It returns a queue's definition if the code names the queue."""
 
     def path(self, collection: str) -> str:
         return f"/v1/namespaces/{escape_id('namespace', self.settings.namespace)}/{collection}"
 
-    def read(self, path: str, fields: Optional[Json] = None, wait: float = 0) -> Json:
+    def read(self, path: str, fields: Json | None = None, wait: float = 0) -> Json:
         return self.call(Call("GET", path, fields or {}, wait=wait))
 
     def write(
-        self, path: str, fields: Json, request_id: Optional[str], verb: str = "POST"
+        self, path: str, fields: Json, request_id: str | None, verb: str = "POST"
     ) -> Json:
         request_id = request_id or new_request_id()
         body = {**fields, "requestId": request_id}
@@ -66,7 +63,7 @@ class Calls:
                 self.write(self.path("queues"), {"queue": queue}, None)
         return bool(queues)
 
-    def call(self, call: Call, retries: Optional[Retries] = None) -> Json:
+    def call(self, call: Call, retries: Retries | None = None) -> Json:
         retries = retries or Retries(self.settings, call.wait)
         try:
             while True:
@@ -80,7 +77,9 @@ class Calls:
             # The request id travels in its cause.
             raise interruption from call.build_cancellation()
 
-    def items(self, path: str, fields: Json, name: str, shape: type[T]) -> Iterator[T]:
+    def items[T](
+        self, path: str, fields: Json, name: str, shape: type[T]
+    ) -> Iterator[T]:
         """Fetches pages on demand. A page may be empty; only a missing token marks the end."""
         token = None
         while True:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import Any, Literal, Optional, Union
+from typing import Any, Literal
 
 from schedd._sync.calls import Calls
 from schedd._sync.dead_letters import DeadLetters, Operations
@@ -41,15 +41,15 @@ class Client:
 
     def __init__(
         self,
-        endpoints: Union[str, Sequence[str]],
+        endpoints: str | Sequence[str],
         *,
         namespace: str = "default",
         api_key: ApiKey = None,
         tls: Tls = False,
         timeout: timedelta = timedelta(seconds=10),
         try_timeout: timedelta = timedelta(seconds=4),
-        backoff: Optional[Backoff] = None,
-        on_warning: Optional[OnWarning] = None,
+        backoff: Backoff | None = None,
+        on_warning: OnWarning | None = None,
     ) -> None:
         nodes = Nodes(endpoints, tls)
         backoff, on_warning = backoff or Backoff(), on_warning or new_warning_log()
@@ -67,8 +67,8 @@ class Client:
         self.reports = Reports(calls)
 
     def with_options(
-        self, *, namespace: Optional[str] = None, timeout: Optional[timedelta] = None
-    ) -> "Client":
+        self, *, namespace: str | None = None, timeout: timedelta | None = None
+    ) -> Client:
         """Returns a client with other options. Both share their connections and close together."""
         settings = self._calls.settings
         if namespace is not None:
@@ -83,7 +83,7 @@ class Client:
         self,
         verb: Literal["GET", "POST", "PUT", "PATCH", "DELETE"],
         path: str,
-        fields: Optional[Mapping[str, Any]] = None,
+        fields: Mapping[str, Any] | None = None,
     ) -> dict[str, Any]:
         """Makes any call of the REST API, and passes the JSON through unchanged.
 
@@ -101,7 +101,7 @@ class Client:
         """Closes the connections. Requests in flight get their answers; later ones fail."""
         self._calls.transport.close()
 
-    def __enter__(self) -> "Client":
+    def __enter__(self) -> Client:
         return self
 
     def __exit__(self, *_: object) -> None:

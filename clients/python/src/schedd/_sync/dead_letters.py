@@ -1,11 +1,9 @@
 # Generated from _async/dead_letters.py by `npm run generate`; do not edit.
 """Implements `client.dead_letters`, and `client.operations`, which tracks bulk changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Optional
+from typing import Unpack
 
 from schedd._sync.calls import Calls, new_request_id, split_into_polls, view
 from schedd._errors import SchedulerError, invalid_argument
@@ -14,9 +12,6 @@ from schedd._inputs import encode_bulk_filter, encode_filter, encode_overrides
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode
 from schedd.models import DeadLetter, Operation, RetryPolicy, Task, TaskFilter
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 
 class DeadLetters:
@@ -42,9 +37,9 @@ class DeadLetters:
         self,
         task_id: str,
         *,
-        at: Optional[datetime] = None,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        at: datetime | None = None,
+        etag: str | None = None,
+        request_id: str | None = None,
         **overrides: Unpack[Overrides],
     ) -> Task:
         """Runs the task again, after applying `overrides` to it."""
@@ -56,13 +51,13 @@ class DeadLetters:
     def redrive_all(
         self,
         *,
-        attempt_timeout: Optional[timedelta] = None,
-        retry: Optional[RetryPolicy] = None,
+        attempt_timeout: timedelta | None = None,
+        retry: RetryPolicy | None = None,
         skip_compensated: bool = False,
         dry_run: bool = False,
-        max_affected: Optional[int] = None,
-        per_second: Optional[float] = None,
-        request_id: Optional[str] = None,
+        max_affected: int | None = None,
+        per_second: float | None = None,
+        request_id: str | None = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
         """Runs all matching dead letters again, optionally with a new timeout or retry policy.
@@ -79,8 +74,8 @@ class DeadLetters:
         *,
         only_settled: bool = False,
         dry_run: bool = False,
-        max_affected: Optional[int] = None,
-        request_id: Optional[str] = None,
+        max_affected: int | None = None,
+        request_id: str | None = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
         """Deletes all matching dead letters, or only those whose work a rerun has done."""
@@ -103,13 +98,13 @@ class Operations:
     def rerun_tasks(
         self,
         *,
-        attempt_timeout: Optional[timedelta] = None,
-        retry: Optional[RetryPolicy] = None,
+        attempt_timeout: timedelta | None = None,
+        retry: RetryPolicy | None = None,
         skip_compensated: bool = False,
         dry_run: bool = False,
-        max_affected: Optional[int] = None,
-        per_second: Optional[float] = None,
-        request_id: Optional[str] = None,
+        max_affected: int | None = None,
+        per_second: float | None = None,
+        request_id: str | None = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
         """Runs the matching completed and failed tasks again, as copies with new ids.
@@ -124,12 +119,12 @@ class Operations:
     def update_task_policy(
         self,
         *,
-        attempt_timeout: Optional[timedelta] = None,
-        retry: Optional[RetryPolicy] = None,
+        attempt_timeout: timedelta | None = None,
+        retry: RetryPolicy | None = None,
         dry_run: bool = False,
-        max_affected: Optional[int] = None,
-        per_second: Optional[float] = None,
-        request_id: Optional[str] = None,
+        max_affected: int | None = None,
+        per_second: float | None = None,
+        request_id: str | None = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
         """Gives the matching unfinished tasks a new timeout, or the fields that `retry` sets."""
@@ -155,7 +150,7 @@ class Operations:
         message = f"operation {operation_id} is still {operation.state}"
         raise SchedulerError("DEADLINE_EXCEEDED", message, "yes", answered=True)
 
-    def cancel(self, operation_id: str, *, request_id: Optional[str] = None) -> Operation:
+    def cancel(self, operation_id: str, *, request_id: str | None = None) -> Operation:
         """Stops the operation. The changes that it has already made are not undone."""
         answer = self._calls.write(f"{self._path(operation_id)}:cancel", {}, request_id)
         return decode(Operation, answer.get("operation"))
@@ -164,7 +159,7 @@ class Operations:
         return f"/v1/operations/{escape_id('operation_id', operation_id)}"
 
 
-def _encode_policy(attempt_timeout: Optional[timedelta], retry: Optional[RetryPolicy]) -> Json:
+def _encode_policy(attempt_timeout: timedelta | None, retry: RetryPolicy | None) -> Json:
     fields = {
         "attemptTimeout": encode(timedelta, attempt_timeout, "attempt_timeout"),
         "retryPolicy": encode(RetryPolicy, retry, "retry"),
@@ -173,7 +168,7 @@ def _encode_policy(attempt_timeout: Optional[timedelta], retry: Optional[RetryPo
 
 
 def _start_operation(
-    calls: Calls, path: str, where: TaskFilter, body: Json, request_id: Optional[str]
+    calls: Calls, path: str, where: TaskFilter, body: Json, request_id: str | None
 ) -> Operation:
     if body["options"]["maxAffected"] == 0:
         raise invalid_argument("max_affected", "is 0, which is no limit: give 1 or more")

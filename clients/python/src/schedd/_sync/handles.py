@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import TYPE_CHECKING, Generic, Optional, TypeVar
+from typing import TYPE_CHECKING
 
 from schedd import _celery_names
 from schedd._sync.calls import WAIT_MAX, new_request_id
@@ -21,8 +21,6 @@ from schedd._jobs.signature import Signature
 from schedd._results import Progress, TaskUpdate
 from schedd._values.json_text import parse_json, serialize_json
 from schedd.models import GroupProgress, SignalOutcome, Task, TaskState
-
-R_co = TypeVar("R_co", covariant=True)
 
 # How long a handle waits for the outbox relay to forward its task to the cluster.
 RELAY_SECONDS = 30
@@ -45,7 +43,7 @@ def send(client: Client, submission: Submission) -> None:
     if client._calls.create_own_queues([one.error for one in results if one.error], set()):
         # With the same request id, only the tasks that were refused are created.
         results = client.tasks.create_many(submission.tasks, request_id=request_id)
-    for receipt, result in zip(submission.receipts, results):
+    for receipt, result in zip(submission.receipts, results, strict=False):
         receipt.task_id, receipt.stage = result.task_id, "created"
     errors = {at: result.error for at, result in enumerate(results) if result.error is not None}
     for at, error in errors.items():
@@ -62,7 +60,7 @@ def _build_clash(code: str, task: Task, job: str) -> SchedulerError:
     return SchedulerError(code, message, metadata={"job": holder})
 
 
-class Handle(Generic[R_co]):
+class Handle[R]:
     """A reference to one enqueued job."""
 
     if not TYPE_CHECKING:
@@ -78,7 +76,7 @@ class Handle(Generic[R_co]):
         """The task's id. With `dedupe` or `ordering_key` it is empty until the task exists."""
         return self._receipt.task_id
 
-    def result(self, timeout: Optional[Duration] = None) -> R_co:
+    def result(self, timeout: Duration | None = None) -> R:
         """Waits for the job's result. Raises JobFailed, or `DEADLINE_EXCEEDED` after `timeout`."""
         seconds = (
             math.inf if timeout is None else parse_duration(timeout, "timeout").total_seconds()
@@ -89,7 +87,7 @@ class Handle(Generic[R_co]):
         if task.state != "COMPLETED":
             raise build_job_failure(task) from self._read_traceback(task)
         try:
-            value: R_co = self._signature.decode_result(task.result)
+            value: R = self._signature.decode_result(task.result)
         except TypeMismatch as mismatch:
             message = f"task {self.id} has completed, but its result cannot be read: {mismatch}"
             raise SchedulerError("INVALID_RESULT", message) from None
@@ -131,7 +129,7 @@ class Handle(Generic[R_co]):
         self._read()
         return self._client.tasks.signal(self.id, name, text.decode())
 
-    def progress(self) -> Optional[GroupProgress]:
+    def progress(self) -> GroupProgress | None:
         """Counts the jobs that this job has started or, if there are none, that it waits for.
 
         For the handler's own report, see `reported_progress`.
@@ -139,7 +137,7 @@ class Handle(Generic[R_co]):
         task = self._read()
         return task.started or task.awaited
 
-    def reported_progress(self) -> Optional[Progress]:
+    def reported_progress(self) -> Progress | None:
         """Returns the progress of the running attempt, if it has reported any."""
         return TaskUpdate(self._read()).progress
 
@@ -163,7 +161,7 @@ class Handle(Generic[R_co]):
         self._wait_until_created(RELAY_SECONDS)
         return self._check_job(self._client.tasks.get(self.id))
 
-    def _read_traceback(self, task: Task) -> Optional[WorkerTraceback]:
+    def _read_traceback(self, task: Task) -> WorkerTraceback | None:
         """Reads the last attempt's traceback. The failure is raised without it if that fails."""
         if task.last_error is not None and task.last_error.error_type:
             with contextlib.suppress(SchedulerError):

@@ -6,7 +6,6 @@ name as their handler.
 """
 
 from collections.abc import Iterator, Sequence
-from typing import Optional
 
 from schedd._sync.schedules import Schedules
 from schedd._errors import SchedulerError
@@ -61,7 +60,7 @@ class JobSchedules:
             return ()
         return tuple(answer.get("queues", ()))
 
-    def _read_and_check_owner(self, schedule_id: str) -> Optional[Schedule]:
+    def _read_and_check_owner(self, schedule_id: str) -> Schedule | None:
         try:
             schedule = self._schedules.get(schedule_id)
         except SchedulerError as error:

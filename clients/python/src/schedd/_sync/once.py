@@ -9,7 +9,6 @@ import base64
 import json
 from collections.abc import Callable
 from datetime import timedelta
-from typing import Generic, Optional, TypeVar
 
 from schedd._sync.receiver import POLL_SECONDS_MAX, POLL_SECONDS_MIN
 from schedd._blocking import resolve_result, sleep
@@ -21,10 +20,8 @@ from schedd._receiver.claims import Busy, Done, Stale
 from schedd._wire import to_milliseconds
 from schedd._worker.task import WorkerTask
 
-Context = TypeVar("Context")
 
-
-class Once(Generic[Context]):
+class Once[Context]:
     def __init__(
         self,
         handler: Callable[[WorkerTask, Context], object],
@@ -81,7 +78,7 @@ class Once(Generic[Context]):
             pause = min(2 * pause, POLL_SECONDS_MAX)
 
 
-def _serialize_result(result: object, created_ms: Optional[int]) -> str:
+def _serialize_result(result: object, created_ms: int | None) -> str:
     """Serializes a result. It never raises, as that would roll back finished work (CLIENT-13)."""
     stored: dict[str, object] = {} if created_ms is None else {"createdMs": created_ms}
     if isinstance(result, (bytes, bytearray, memoryview)):

@@ -1,11 +1,9 @@
 # Generated from _async/queues.py by `npm run generate`; do not edit.
 """Implements `client.queues`. A queue holds waiting tasks and sets their limits and defaults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
-from typing import TYPE_CHECKING, Optional
+from typing import Unpack
 
 from schedd._sync.calls import Calls
 from schedd._fields import QueueFields
@@ -13,9 +11,6 @@ from schedd._inputs import build_update_mask, encode_queue
 from schedd._retries import escape_id
 from schedd._wire import decode, encode, encode_fields
 from schedd.models import Operation, Queue, QueueFilter, QueueStats
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 
 class Queues:
@@ -25,7 +20,7 @@ class Queues:
         self._calls = calls
 
     def create(
-        self, queue_id: str, *, request_id: Optional[str] = None, **fields: Unpack[QueueFields]
+        self, queue_id: str, *, request_id: str | None = None, **fields: Unpack[QueueFields]
     ) -> Queue:
         """Creates a queue, or raises `RESOURCE_EXISTS`. Use `update` to create or change one."""
         body = {"queue": {**encode_queue(fields), "queueId": queue_id}}
@@ -51,8 +46,8 @@ class Queues:
         queue_id: str,
         *,
         allow_missing: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
         **changes: Unpack[QueueFields],
     ) -> Queue:
         """Replaces the given fields, each as a whole. `allow_missing` creates the queue."""
@@ -66,10 +61,10 @@ class Queues:
         self,
         queue_id: str,
         *,
-        reason: Optional[str] = None,
-        until: Optional[datetime] = None,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        reason: str | None = None,
+        until: datetime | None = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> Queue:
         """Stops tasks from starting until `resume` or `until`. New tasks are still accepted."""
         body = {"reason": reason, "until": encode(datetime, until, "until"), "etag": etag}
@@ -77,7 +72,7 @@ class Queues:
         return decode(Queue, answer.get("queue"))
 
     def resume(
-        self, queue_id: str, *, etag: Optional[str] = None, request_id: Optional[str] = None
+        self, queue_id: str, *, etag: str | None = None, request_id: str | None = None
     ) -> Queue:
         """Ends a pause."""
         path = f"{self._path(queue_id)}:resume"
@@ -90,9 +85,9 @@ class Queues:
         *,
         force: bool = False,
         allow_missing: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
-    ) -> Optional[Operation]:
+        etag: str | None = None,
+        request_id: str | None = None,
+    ) -> Operation | None:
         """Deletes an empty queue. With `force`, the returned operation also deletes its tasks."""
         fields = {"force": force, "allowMissing": allow_missing, "etag": etag}
         answer = self._calls.write(self._path(queue_id), fields, request_id, "DELETE")

@@ -11,7 +11,6 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from datetime import timedelta
-from typing import Generic, Optional, TypeVar, Union
 
 from schedd._blocking import run_handler, run_shielded, sleep
 from schedd._sync.stores import Store
@@ -29,15 +28,13 @@ from schedd._receiver.delivery import Delivery
 from schedd._receiver.signature import Headers, SignatureError, Verifier, normalize_headers
 from schedd._tracing import process_span
 
-Context = TypeVar("Context")
-
 POLL_SECONDS_MIN = 0.02
 POLL_SECONDS_MAX = 0.5
 
 logger = get_logger("schedd.receiver")
 
 
-class Receiver(Generic[Context]):
+class Receiver[Context]:
     """Runs the handler once for each task, and replays its response to later attempts.
 
     Args:
@@ -61,7 +58,7 @@ class Receiver(Generic[Context]):
         self,
         handler: Callable[[Delivery, Context], object],
         *,
-        secrets: Union[str, Sequence[str]],
+        secrets: str | Sequence[str],
         store: Store[Context],
         scope: str = "",
         tolerance: timedelta = timedelta(minutes=5),
@@ -69,7 +66,7 @@ class Receiver(Generic[Context]):
         wait_timeout: timedelta = timedelta(seconds=10),
         max_body_bytes: int = 1024 * 1024,
         max_requests: int = 1000,
-        on_error: Optional[Callable[[Exception, str], None]] = None,
+        on_error: Callable[[Exception, str], None] | None = None,
     ) -> None:
         self._handler = handler
         self._verifier = None if secrets == "UNSIGNED" else Verifier(secrets, tolerance=tolerance)

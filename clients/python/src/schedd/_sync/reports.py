@@ -2,7 +2,6 @@
 """Implements `client.reports`, for webhook receivers that finish their work after responding."""
 
 from datetime import timedelta
-from typing import Optional
 
 from schedd._sync.calls import Calls
 from schedd._content import encode_result
@@ -34,7 +33,7 @@ class Reports:
         *,
         error_type: str = "",
         permanent: bool = False,
-        retry_after: Optional[timedelta] = None,
+        retry_after: timedelta | None = None,
     ) -> None:
         """Reports a failure. The task is retried by its policy, unless `permanent` is set."""
         failed = {"message": message, "errorType": error_type, "permanent": permanent}
@@ -46,8 +45,8 @@ class Reports:
         task_id: str,
         token: str,
         *,
-        within: Optional[timedelta] = None,
-        progress: Optional[str] = None,
+        within: timedelta | None = None,
+        progress: str | None = None,
     ) -> Heartbeat:
         """Extends the attempt's deadline to `within` from now, or by the previous duration."""
         fields = {"leaseTtl": encode(timedelta, within, "within")}

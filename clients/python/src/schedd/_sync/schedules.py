@@ -1,12 +1,10 @@
 # Generated from _async/schedules.py by `npm run generate`; do not edit.
 """Implements `client.schedules`. A schedule creates a task at each of its times."""
 
-from __future__ import annotations
-
 import builtins
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING, Optional
+from typing import Unpack
 
 from schedd._sync.batches import Batches
 from schedd._sync.calls import Calls, new_request_id, view
@@ -18,9 +16,6 @@ from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode, encode_fields
 from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskState
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
 
 class Schedules:
     """The calls for schedules. `request_id` and `etag` work as they do in `client.tasks`."""
@@ -30,10 +25,10 @@ class Schedules:
 
     def create(
         self,
-        schedule_id: Optional[str] = None,
+        schedule_id: str | None = None,
         *,
         allow_existing: bool = False,
-        request_id: Optional[str] = None,
+        request_id: str | None = None,
         **fields: Unpack[ScheduleFields],
     ) -> CreatedSchedule:
         """Creates a schedule. With `allow_existing`, an identical existing one is not an error."""
@@ -48,7 +43,7 @@ class Schedules:
         schedules: Mapping[str, ScheduleFields],
         *,
         allow_existing: bool = False,
-        request_id: Optional[str] = None,
+        request_id: str | None = None,
     ) -> builtins.list[ScheduleBatchResult]:
         """Creates any number of schedules, keyed by id. It works like `tasks.create_many`."""
         request_id = request_id or new_request_id()
@@ -74,7 +69,7 @@ class Schedules:
         schedule_id: str,
         *,
         update_pending_tasks: bool = False,
-        request_id: Optional[str] = None,
+        request_id: str | None = None,
         **fields: Unpack[ScheduleFields],
     ) -> Schedule:
         """Creates the schedule, or replaces its whole definition. Omitted fields are cleared.
@@ -97,8 +92,8 @@ class Schedules:
         *,
         allow_missing: bool = False,
         update_pending_tasks: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
         **changes: Unpack[ScheduleFields],
     ) -> Schedule:
         """Replaces the given fields, also those in `task`. `allow_missing` creates the schedule.
@@ -121,8 +116,8 @@ class Schedules:
         *,
         cancel_tasks: bool = False,
         allow_missing: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> None:
         """Deletes the schedule. With `cancel_tasks`, its unfinished runs are cancelled too."""
         fields = {"cancelTasks": cancel_tasks, "allowMissing": allow_missing, "etag": etag}
@@ -132,10 +127,10 @@ class Schedules:
         self,
         schedule_id: str,
         *,
-        reason: Optional[str] = None,
-        until: Optional[datetime] = None,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        reason: str | None = None,
+        until: datetime | None = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> Schedule:
         """Pauses the schedule. Its runs are skipped until `resume` or `until`."""
         body = {"reason": reason, "until": encode(datetime, until, "until"), "etag": etag}
@@ -147,8 +142,8 @@ class Schedules:
         schedule_id: str,
         *,
         catch_up: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> Schedule:
         """Ends a pause. With `catch_up`, the catch-up policy applies to the runs of the pause."""
         body = {"catchUp": catch_up, "etag": etag}
@@ -156,7 +151,7 @@ class Schedules:
         return decode(Schedule, answer.get("schedule"))
 
     def trigger(
-        self, schedule_id: str, *, request_id: Optional[str] = None, **overrides: Unpack[Overrides]
+        self, schedule_id: str, *, request_id: str | None = None, **overrides: Unpack[Overrides]
     ) -> Task:
         """Starts an extra run now, and returns its task."""
         body = {"overrides": encode_overrides(overrides)}
@@ -172,7 +167,7 @@ class Schedules:
         return self._calls.items(f"{self._path(schedule_id)}/occurrences", fields, "tasks", Task)
 
     def preview(
-        self, *, count: int = 10, after: Optional[datetime] = None, **times: Unpack[TimeFields]
+        self, *, count: int = 10, after: datetime | None = None, **times: Unpack[TimeFields]
     ) -> builtins.list[MatchingTime]:
         """Returns when a schedule with these `times` would run, starting now or at `after`."""
         start = encode(datetime, after, "after")
@@ -184,7 +179,5 @@ class Schedules:
     def _path(self, schedule_id: str) -> str:
         return self._calls.path(f"schedules/{escape_id('schedule_id', schedule_id)}")
 
-    def _post_action(
-        self, name: str, verb: str, body: Json, request_id: Optional[str]
-    ) -> Json:
+    def _post_action(self, name: str, verb: str, body: Json, request_id: str | None) -> Json:
         return self._calls.write(f"{self._path(name)}:{verb}", body, request_id)

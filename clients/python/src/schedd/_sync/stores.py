@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Optional, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 
 from schedd._receiver.claims import (
     KEEP,
@@ -22,14 +22,12 @@ from schedd._receiver.claims import (
 if TYPE_CHECKING:
     from psycopg import Connection
 
-Context_co = TypeVar("Context_co", covariant=True)
 
-
-class Store(Protocol[Context_co]):
+class Store[Context](Protocol):
     """Records which tasks are done, and gives the handler a context such as a transaction."""
 
     def once(
-        self, key: str, token: int, work: Callable[[Context_co], Done]
+        self, key: str, token: int, work: Callable[[Context], Done]
     ) -> Result:
         """Runs `work` unless the key is done, is busy, or has seen a higher fencing token.
 
@@ -118,7 +116,7 @@ class Cursor(Protocol):
 
     def execute(self, statement: str, parameters: Any, /) -> object: ...
 
-    def fetchone(self) -> Optional[tuple[Any, ...]]: ...
+    def fetchone(self) -> tuple[Any, ...] | None: ...
 
 
 class _NotFinal(Exception):

@@ -1,12 +1,10 @@
 # Generated from _async/tasks.py by `npm run generate`; do not edit.
 """`client.tasks`: creating, reading and changing tasks."""
 
-from __future__ import annotations
-
 import builtins
 from collections.abc import Iterator, Iterable, Sequence
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Optional
+from typing import Unpack
 
 from schedd._sync.batches import Batches
 from schedd._sync.calls import Calls, new_request_id, split_into_polls, view
@@ -29,9 +27,6 @@ from schedd.models import (
     TaskState,
 )
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
 
 class Tasks:
     """The calls for tasks. A write can safely be repeated with the same `request_id`.
@@ -43,7 +38,7 @@ class Tasks:
         self._calls = calls
 
     def create(
-        self, *, request_id: Optional[str] = None, **fields: Unpack[TaskFields]
+        self, *, request_id: str | None = None, **fields: Unpack[TaskFields]
     ) -> CreatedTask:
         """Creates a task, and returns once a majority of replicas has it on disk.
 
@@ -56,7 +51,7 @@ class Tasks:
         return decode(CreatedTask, task and {**task, "existing": answer.get("existing")})
 
     def create_many(
-        self, tasks: Iterable[TaskFields], *, request_id: Optional[str] = None
+        self, tasks: Iterable[TaskFields], *, request_id: str | None = None
     ) -> builtins.list[BatchResult]:
         """Creates any number of tasks, in batches that each have the client's timeout.
 
@@ -161,8 +156,8 @@ class Tasks:
         self,
         task_id: str,
         *,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
         new_idempotency_key: bool = False,
         **changes: Unpack[TaskChanges],
     ) -> TaskChange:
@@ -187,10 +182,10 @@ class Tasks:
         self,
         task_id: str,
         *,
-        at: Optional[datetime] = None,
-        delay: Optional[timedelta] = None,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        at: datetime | None = None,
+        delay: timedelta | None = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> TaskChange:
         """Moves the task to `at`, or to `delay` from now."""
         body = {**encode_task(TaskChanges, {"at": at, "delay": delay}), "etag": etag}
@@ -200,23 +195,23 @@ class Tasks:
         self,
         task_id: str,
         *,
-        reason: Optional[str] = None,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        reason: str | None = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> TaskChange:
         """Cancels the task, unless it has ended. No attempt starts after this call returns."""
         body = {"reason": reason, "etag": etag}
         return decode(TaskChange, self._post_action(task_id, "cancel", body, request_id))
 
     def run(
-        self, task_id: str, *, etag: Optional[str] = None, request_id: Optional[str] = None
+        self, task_id: str, *, etag: str | None = None, request_id: str | None = None
     ) -> Task:
         """Makes a waiting task due now."""
         answer = self._post_action(task_id, "run", {"etag": etag}, request_id)
         return decode(Task, answer.get("task"))
 
     def signal(
-        self, task_id: str, name: str, json: str, *, request_id: Optional[str] = None
+        self, task_id: str, name: str, json: str, *, request_id: str | None = None
     ) -> SignalOutcome:
         """Gives a job's step `name` its result as JSON text. A job's handle takes a value."""
         fields = {"name": name, "value": json}
@@ -228,9 +223,9 @@ class Tasks:
         self,
         task_id: str,
         *,
-        at: Optional[datetime] = None,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        at: datetime | None = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> Task:
         """Restarts a failed task."""
         body = {"scheduleTime": encode(datetime, at, "at"), "etag": etag}
@@ -238,7 +233,7 @@ class Tasks:
             Task, (self._post_action(task_id, "retry", body, request_id)).get("task")
         )
 
-    def rerun(self, task_id: str, *, request_id: Optional[str] = None) -> Task:
+    def rerun(self, task_id: str, *, request_id: str | None = None) -> Task:
         """Runs a finished task again, and returns its copy, which has a new id.
 
         A failed run, or a failed member of a group or chain, is restarted, and is itself returned.
@@ -251,8 +246,8 @@ class Tasks:
         *,
         force: bool = False,
         allow_missing: bool = False,
-        etag: Optional[str] = None,
-        request_id: Optional[str] = None,
+        etag: str | None = None,
+        request_id: str | None = None,
     ) -> None:
         """Deletes a task that has ended; with `force`, any task."""
         fields = {"force": force, "allowMissing": allow_missing, "etag": etag}
@@ -262,6 +257,6 @@ class Tasks:
         return self._calls.path(f"tasks/{escape_id('task_id', task_id)}")
 
     def _post_action(
-        self, task_id: str, verb: str, body: Json, request_id: Optional[str]
+        self, task_id: str, verb: str, body: Json, request_id: str | None
     ) -> Json:
         return self._calls.write(f"{self._path(task_id)}:{verb}", body, request_id)

@@ -2,7 +2,7 @@
 
 import threading
 from collections.abc import Callable, Sequence
-from typing import NamedTuple, Optional, Union
+from typing import NamedTuple
 
 from schedd._errors import SchedulerError
 from schedd._jobs.calls import build_job_failure
@@ -13,7 +13,7 @@ from schedd._worker.options import FAILURE_SUFFIX
 from schedd._worker.task import WorkerTask, running_tasks
 from schedd.models import Task
 
-ErrorTypes = Union[type[BaseException], Sequence[type[BaseException]]]
+ErrorTypes = type[BaseException] | Sequence[type[BaseException]]
 
 
 class JobError(NamedTuple):
@@ -27,7 +27,7 @@ class JobError(NamedTuple):
 class JobErrors:
     """The exceptions that the test has neither allowed nor seen. Each is raised at most once."""
 
-    def __init__(self, allowed: Optional[ErrorTypes], client: Client) -> None:
+    def __init__(self, allowed: ErrorTypes | None, client: Client) -> None:
         """If `allowed` is None, only the exceptions of strict jobs fail the test."""
         self._is_strict = allowed is not None
         self.strict_jobs: set[str] = set()
@@ -70,10 +70,11 @@ class JobErrors:
         if not isinstance(error, Exception):
             # A KeyboardInterrupt or SystemExit would end the whole run of tests.
             raise RuntimeError(note) from error
+        # `add_note` would fail on an exception that is a frozen dataclass.
         vars(error).setdefault("__notes__", []).append(note)
         raise error
 
-    def watch_result(self, ended: Optional[Task], has_timeout: bool) -> None:
+    def watch_result(self, ended: Task | None, has_timeout: bool) -> None:
         """Is called while a handle waits for a result, and with the task once that has ended."""
         __tracebackhide__ = True
         if running_tasks.get():

@@ -7,7 +7,6 @@ import shutil
 import subprocess
 import sysconfig
 from collections.abc import Mapping, Sequence
-from typing import Optional
 
 # The exit code of a program that does not know a flag, as versions before 0.7.0 do `--stdin`.
 USAGE_EXIT = 2
@@ -23,7 +22,7 @@ class TestServer:
     __test__ = False
 
     def __init__(self) -> None:
-        self._process: Optional[subprocess.Popen[str]] = None
+        self._process: subprocess.Popen[str] | None = None
         self._is_older = False
         self._is_busy = False
 
@@ -34,7 +33,7 @@ class TestServer:
             with contextlib.suppress(BrokenPipeError), process:
                 process.terminate()
 
-    def __enter__(self) -> "TestServer":
+    def __enter__(self) -> TestServer:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -73,7 +72,7 @@ class TestServer:
             return self._request_cluster(options)
         raise RuntimeError("schedd-testing has not started: see its standard error")
 
-    def _start(self, flags: Sequence[str]) -> "subprocess.Popen[str]":
+    def _start(self, flags: Sequence[str]) -> subprocess.Popen[str]:
         self.close()
         pipe = subprocess.PIPE
         command = [_find_program(), *flags]

@@ -6,15 +6,14 @@ A model with an excluded field is an example. Released programs send such values
 import contextlib
 from collections.abc import Iterator
 from contextvars import ContextVar
-from typing import Optional
 
 from schedd._values.codec import TypeMismatch
 
-_changes: ContextVar[Optional[list[TypeMismatch]]] = ContextVar("changes", default=None)
+_changes: ContextVar[list[TypeMismatch] | None] = ContextVar("changes", default=None)
 
 
 @contextlib.contextmanager
-def collect_changes(into: Optional[list[TypeMismatch]]) -> Iterator[None]:
+def collect_changes(into: list[TypeMismatch] | None) -> Iterator[None]:
     """Collects the changes that codecs report within the block. With None, they are raised."""
     token = _changes.set(into)
     try:

@@ -5,7 +5,7 @@ Every codec keeps one rule: if `dump` accepts a value, `load` turns its data int
 """
 
 from collections.abc import Callable
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from schedd._wire import Json
 
@@ -37,7 +37,7 @@ def add_tag(tag: str, data: object) -> Json:
     return {TAG_PREFIX + tag: data}
 
 
-def split_tag(data: Any) -> tuple[Optional[str], Any]:
+def split_tag(data: Any) -> tuple[str | None, Any]:
     """Returns the tag and the data under it. Data without a tag is returned as it is."""
     if isinstance(data, dict) and len(data) == 1:
         ((key, inner),) = data.items()

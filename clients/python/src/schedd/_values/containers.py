@@ -5,7 +5,7 @@ import json
 import re
 from collections import abc
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from typing import Any, Optional
+from typing import Any
 
 from schedd._values.changes import tolerate_change
 from schedd._values.codec import Codec, TypeMismatch, add_tag, expect, join_path, split_tag
@@ -80,7 +80,7 @@ def build_mapping_codec(keys: Codec, values: Codec) -> Codec:
                 raise
             return load_key(int(name), path)
 
-    def to_name(key: Any, data: Any) -> Optional[str]:
+    def to_name(key: Any, data: Any) -> str | None:
         name = data if isinstance(data, str) else str(data)
         with contextlib.suppress(TypeMismatch):
             if isinstance(data, (str, int)) and arrives_equal(key, read_name(name, "")):
@@ -119,7 +119,7 @@ def build_mapping_codec(keys: Codec, values: Codec) -> Codec:
 
 
 def build_record_codec(
-    members: Mapping[str, Codec], required: Collection[str], others: Optional[Codec] = None
+    members: Mapping[str, Codec], required: Collection[str], others: Codec | None = None
 ) -> Codec:
     """Builds the codec of a dict with fixed keys. `others` converts any further keys.
 

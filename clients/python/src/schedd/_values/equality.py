@@ -13,7 +13,7 @@ import enum
 from collections import UserString, abc
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
-from typing import Any, Optional
+from typing import Any
 
 from schedd._values.codec import TypeMismatch, join_path
 
@@ -103,7 +103,7 @@ def _check_items(sent: Iterable[Any], arrives: Iterable[Any], path: str) -> None
     own, others = list(sent), list(arrives)
     if len(own) != len(others):
         raise TypeMismatch(path, f"would arrive with {len(others)} items instead of {len(own)}")
-    for at, (one, other) in enumerate(zip(own, others)):
+    for at, (one, other) in enumerate(zip(own, others, strict=True)):
         check_arrival(one, other, f"{path}[{at}]")
 
 
@@ -122,7 +122,7 @@ def _is_equal_scalar(sent: Any, arrives: Any) -> bool:
     return bool(sent == arrives)
 
 
-def _find_offset(value: object) -> Optional[timedelta]:
+def _find_offset(value: object) -> timedelta | None:
     return value.utcoffset() if isinstance(value, datetime) else None
 
 

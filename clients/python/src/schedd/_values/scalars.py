@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from pathlib import Path, PurePath
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple
 from uuid import UUID
 
 from schedd._values.changes import tolerate_change
@@ -61,7 +61,7 @@ def build_text_codec(text_type: TextType) -> Codec:
     return Codec(dump, load, lambda _: {"type": "string", **text_type.schema})
 
 
-def dump_tagged(value: object, path: str) -> Optional[Json]:
+def dump_tagged(value: object, path: str) -> Json | None:
     """Writes a value as a string with the tag of its type. Returns None for other types."""
     for text_type in TEXT_TYPES:
         if isinstance(value, text_type.kind):
@@ -104,7 +104,7 @@ def build_flag_codec(kind: Any) -> Codec:
         bits = _check_integer(data, path)
         try:
             flags = kind(bits)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             flags = None
         # Python would read -1 as all flags, and can be told to drop the bits that it does not know.
         if not isinstance(flags, kind) or flags.value != bits:

@@ -12,14 +12,14 @@ A default of None is not sent, because a partial update in any language would ta
 """
 
 from collections.abc import Iterator
-from typing import Any, Union
+from typing import Any
 
 from schedd._values.codec import TAG_PREFIX, TypeMismatch
 from schedd._wire import Json
 
 UNSET_KEY = f"{TAG_PREFIX}unset"
 
-Path = list[Union[str, int]]
+Path = list[str | int]
 
 
 class SetFields(dict[str, Any]):
@@ -31,7 +31,7 @@ class SetFields(dict[str, Any]):
 def attach_defaults(data: Any, complete: Any) -> Any:
     """Returns data equal to `data` that remembers the further fields of `complete`."""
     if isinstance(data, list) and isinstance(complete, list) and len(data) == len(complete):
-        return list(map(attach_defaults, data, complete))
+        return list(map(attach_defaults, data, complete, strict=True))
     if not isinstance(data, dict) or not isinstance(complete, dict):
         return data
     fields = SetFields({key: attach_defaults(one, complete.get(key)) for key, one in data.items()})
@@ -60,5 +60,5 @@ def remove_defaults(arguments: Json) -> None:
             for step in steps:
                 holder = holder[step]
             del holder[key]
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         raise TypeMismatch(UNSET_KEY, "must list the paths of fields in the payload") from None

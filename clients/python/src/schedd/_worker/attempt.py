@@ -10,7 +10,7 @@ import threading
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
-from typing import Any, Optional
+from typing import Any
 
 from schedd._async.calls import AsyncCalls, new_request_id
 from schedd._callbacks import get_logger
@@ -103,23 +103,23 @@ class WorkerAttempt:
         timeout = assignment.task.attempt_timeout
         self._timeout = _Timeout(timeout.total_seconds() if timeout else math.inf)
         self._task._renew_timeout = self._timeout.restart
-        self._handling: Optional[asyncio.Task[Outcome]] = None
-        self._alarm: Optional[asyncio.TimerHandle] = None
-        self._overdue_alarm: Optional[asyncio.TimerHandle] = None
+        self._handling: asyncio.Task[Outcome] | None = None
+        self._alarm: asyncio.TimerHandle | None = None
+        self._overdue_alarm: asyncio.TimerHandle | None = None
         self._abandoned: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         # This is set when the lease has ended. Renewal stops, and only a success is still reported.
         self._is_revoked = False
         # This is set when the task was cancelled. The outcome is then ignored, but it is still
         # reported to free the task's slot in the queue's limits.
         self._is_cancelled = False
-        self._send_success: Optional[SendSuccess] = None
+        self._send_success: SendSuccess | None = None
         # This is set once a node has heard that the worker is stopping, or has refused to hear it.
         self._has_announced_stop = False
         self.is_overdue = False
         self.reporting_since = math.inf
         """When the handler ended, while no node has accepted its outcome."""
 
-    async def run(self, send_success: Optional[SendSuccess]) -> None:
+    async def run(self, send_success: SendSuccess | None) -> None:
         if self._task._assignment.lost_worker_count > 0:
             await self._run_suspect()
         else:
@@ -145,7 +145,7 @@ class WorkerAttempt:
         finally:
             suspects.leave()
 
-    async def _run(self, send_success: Optional[SendSuccess]) -> None:
+    async def _run(self, send_success: SendSuccess | None) -> None:
         self._send_success = send_success
         # If the lease took long to arrive, it may already have passed to another worker. Confirm it
         # before the handler starts.
@@ -296,7 +296,7 @@ class WorkerAttempt:
             self._is_revoked = answer.get("leaseTtl") is None
             self.abort(cause or "CANCELLED")
 
-    async def _await_outcome(self, handling: "asyncio.Task[Outcome]") -> Optional[Outcome]:
+    async def _await_outcome(self, handling: asyncio.Task[Outcome]) -> Outcome | None:
         """Waits for the outcome to report.
 
         Returns None if a cancelled task's handler is still running. A report would free the task's
@@ -322,7 +322,7 @@ class WorkerAttempt:
         )
 
     async def _wait_for_handler(
-        self, handling: "asyncio.Task[Outcome]", seconds: Optional[float]
+        self, handling: asyncio.Task[Outcome], seconds: float | None
     ) -> None:
         either: list[asyncio.Future[Any]] = [handling, self._abandoned]
         await asyncio.wait(either, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
@@ -340,7 +340,7 @@ class WorkerAttempt:
                 return
             outcome = fallback.outcome
 
-    async def _report(self, outcome: Outcome) -> Optional[SchedulerError]:
+    async def _report(self, outcome: Outcome) -> SchedulerError | None:
         """Sends a report, and retries through outages. Returns the error if it is invalid."""
         request_id = new_request_id()
         output = self._task._output
@@ -370,7 +370,7 @@ class WorkerAttempt:
         await asyncio.sleep(compute_retry_pause(error))
 
     async def _send(
-        self, verb: str, fields: Json, request_id: Optional[str], last: Optional[Json] = None
+        self, verb: str, fields: Json, request_id: str | None, last: Json | None = None
     ) -> Json:
         calls = self._context.calls
         path = calls.path("tasks/" + escape_id("task_id", self._task.task_id, f":{verb}"))

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Callable, Sequence
 from datetime import timedelta
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
@@ -43,7 +43,7 @@ class Batch:
 class _Member(NamedTuple):
     task: WorkerTask
     item: object
-    outcome: "asyncio.Future[object]"
+    outcome: asyncio.Future[object]
     """Resolves to the task's result or exception. It never raises."""
 
 
@@ -54,7 +54,7 @@ class Collector:
         self._batch = batch
         self._threads = threads
         self._collected: dict[WorkerTask, _Member] = {}
-        self._timer: Optional[asyncio.TimerHandle] = None
+        self._timer: asyncio.TimerHandle | None = None
         self._runs: dict[WorkerTask, tuple[asyncio.Task[None], set[WorkerTask]]] = {}
 
     async def run(self, task: WorkerTask) -> object:
@@ -118,7 +118,7 @@ class Collector:
             if isinstance(error, GeneratorExit) or is_ctrl_c(error):
                 raise
             outcomes = [error] * len(members)
-        for member, outcome in zip(members, outcomes):
+        for member, outcome in zip(members, outcomes, strict=True):
             member.outcome.set_result(outcome)
 
 

@@ -1,14 +1,12 @@
 """Defines Worker, which wraps AsyncWorker for programs without an event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import contextlib
 import threading
 from collections.abc import Mapping
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Optional
+from typing import Unpack
 
 from schedd._clock import use_real_clock
 from schedd._durations import Duration
@@ -18,11 +16,8 @@ from schedd._worker.loop import AsyncWorker, _stop_seconds
 from schedd._worker.options import WorkerOptions
 from schedd._worker.signals import on_stop_signals
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
 # The worker whose handler or `on_error` is running.
-_calling_worker: ContextVar[Optional[Worker]] = ContextVar("schedd_worker", default=None)
+_calling_worker: ContextVar[Worker | None] = ContextVar("schedd_worker", default=None)
 
 
 class Worker:
@@ -47,7 +42,7 @@ class Worker:
     def _wrap(self, worker: AsyncWorker) -> None:
         self._worker = worker
         self.worker_id: str = self._worker.worker_id
-        self._loop: Optional[asyncio.AbstractEventLoop] = None
+        self._loop: asyncio.AbstractEventLoop | None = None
         self._is_running = threading.Event()
         self._was_asked_to_stop = False
         self._started: concurrent.futures.Future[None] = concurrent.futures.Future()
@@ -69,7 +64,7 @@ class Worker:
         if not self._started.done():
             self._ended.result()
 
-    def stop(self, timeout: Optional[Duration] = None) -> None:
+    def stop(self, timeout: Duration | None = None) -> None:
         """Takes no new tasks, waits for the running ones, and aborts those that take too long.
 
         In a handler or in `on_error` it does not wait, since it would wait for itself.
@@ -117,7 +112,7 @@ class Worker:
             if self._loop is not None and self._worker._polling is not None:
                 self._loop.call_soon_threadsafe(self._worker._polling.cancel)
 
-    def _ask_to_stop(self, seconds: Optional[float]) -> None:
+    def _ask_to_stop(self, seconds: float | None) -> None:
         self._was_asked_to_stop = True
         # The loop is closed if the worker has stopped already.
         with contextlib.suppress(RuntimeError):

@@ -4,7 +4,7 @@ Otherwise the lease would expire, and finished work would run again (CLIENT-20).
 """
 
 from datetime import timedelta
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from schedd._content import omitted_result
 from schedd._outcomes import Outcome, build_failure, build_snooze, build_success
@@ -24,7 +24,7 @@ class Fallback(NamedTuple):
     """A description of the change, for the error message."""
 
 
-def choose_fallback(outcome: Outcome, why: str) -> Optional[Fallback]:
+def choose_fallback(outcome: Outcome, why: str) -> Fallback | None:
     """Returns an outcome that asks for less, or None if there is nothing left to try."""
     if outcome.verb == "complete":
         return Fallback(build_success(omitted_result(why)), "it completes without its result")
@@ -47,7 +47,7 @@ def _simplify_snooze(outcome: Outcome, why: str) -> Fallback:
     return Fallback(failed, "it fails, and its retry waits as long")
 
 
-def _simplify_failure(outcome: Outcome, why: str) -> Optional[Fallback]:
+def _simplify_failure(outcome: Outcome, why: str) -> Fallback | None:
     failed, asked = outcome.fields["failed"], outcome.wait or timedelta()
     shorter = [most for most in (WAIT_MAX, OLDER_RETRY_AFTER_MAX) if asked > most]
     if shorter or asked < timedelta():

@@ -3,7 +3,7 @@
 import asyncio
 import functools
 from collections.abc import Awaitable, Callable, Mapping
-from typing import NamedTuple, Optional, Union
+from typing import NamedTuple
 
 from schedd._callbacks import call_hook, get_logger
 from schedd._content import encode_result
@@ -25,9 +25,9 @@ from schedd._worker.task import WorkerTask, running_tasks
 from schedd._worker.threads import HandlerThreads, call_handler
 from schedd.models import TraceContext
 
-Handler = Union[Callable[[WorkerTask], object], Batch]
+Handler = Callable[[WorkerTask], object] | Batch
 # Inside a worker, each Batch is replaced by the Collector that gathers its tasks.
-OwnHandler = Union[Callable[[WorkerTask], object], Collector]
+OwnHandler = Callable[[WorkerTask], object] | Collector
 ErrorHook = Callable[[BaseException, WorkerTask], None]
 # Fetches what a task's handler needs, before the handler is called or its batch is collected.
 Prepare = Callable[[WorkerTask], Awaitable[None]]
@@ -39,7 +39,7 @@ class Handlers(NamedTuple):
     by_name: Mapping[str, OwnHandler]
     threads: HandlerThreads
     on_failure: ErrorHook
-    prepare: Optional[Prepare] = None
+    prepare: Prepare | None = None
 
     def flush(self) -> None:
         """Runs the batches that are being collected, without waiting for more tasks."""
@@ -50,8 +50,8 @@ class Handlers(NamedTuple):
 
 def build_handlers(
     handlers: Mapping[str, Handler],
-    on_failure: Optional[ErrorHook] = None,
-    prepare: Optional[Prepare] = None,
+    on_failure: ErrorHook | None = None,
+    prepare: Prepare | None = None,
 ) -> Handlers:
     threads = HandlerThreads()
     by_name: dict[str, OwnHandler] = {

@@ -9,7 +9,7 @@ import contextlib
 import json
 from collections.abc import Callable
 from http import HTTPStatus
-from typing import Literal, NamedTuple, Optional
+from typing import Literal, NamedTuple
 
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._wire import encode
@@ -26,7 +26,7 @@ class Health(NamedTuple):
     status: Status
     running: int
     concurrency: int
-    reason: Optional[str] = None
+    reason: str | None = None
     """Why the worker takes no tasks. Only `/readyz` shows it."""
 
 
@@ -35,19 +35,19 @@ STOPPING_REASON = "the worker is stopping, and takes no new tasks"
 STUCK_REASON = "handlers that ignore their abort hold all slots of a pool"
 
 
-def explain_no_contact(failure: Optional[SchedulerError]) -> str:
+def explain_no_contact(failure: SchedulerError | None) -> str:
     if failure is None:
         return "the worker is waiting for its first answer from a node"
     return f"no node accepts the worker: {failure}"
 
 
 class HealthServer:
-    def __init__(self, host: Optional[str], port: int, check: Callable[[], Health]) -> None:
+    def __init__(self, host: str | None, port: int, check: Callable[[], Health]) -> None:
         if not 1 <= (encode(int, port, "health_port") or 0) <= 65_535:
             raise invalid_argument("health_port", "must be 1 to 65535")
         self._host, self._port = encode(str, host, "health_host"), port
         self._check = check
-        self._server: Optional[asyncio.Server] = None
+        self._server: asyncio.Server | None = None
         self._connections: set[asyncio.StreamWriter] = set()
 
     async def start(self) -> None:
@@ -66,17 +66,19 @@ class HealthServer:
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._connections.add(writer)
-        ends = (OSError, EOFError, asyncio.LimitOverrunError, asyncio.TimeoutError)
-        # Before Python 3.13, asyncio logs an error if the loop's shutdown cancels this coroutine.
-        with contextlib.suppress(*ends, asyncio.CancelledError):
-            stays_open = True
-            while stays_open:
-                head = await asyncio.wait_for(reader.readuntil(b"\r\n\r\n"), IDLE_SECONDS)
-                response, stays_open = self._respond(head.decode("latin-1"))
-                writer.write(response)
-                await writer.drain()
-        self._connections.discard(writer)
-        writer.close()
+        try:
+            # A connection's timeout is an OSError too.
+            with contextlib.suppress(OSError, EOFError, asyncio.LimitOverrunError):
+                stays_open = True
+                while stays_open:
+                    async with asyncio.timeout(IDLE_SECONDS):
+                        head = await reader.readuntil(b"\r\n\r\n")
+                    response, stays_open = self._respond(head.decode("latin-1"))
+                    writer.write(response)
+                    await writer.drain()
+        finally:
+            self._connections.discard(writer)
+            writer.close()
 
     def _respond(self, head: str) -> tuple[bytes, bool]:
         """Returns the response to a request, and whether its connection can be used again."""

@@ -4,7 +4,6 @@ Only a node's answers show idleness. A timer would also run out during an outage
 """
 
 from collections.abc import Callable
-from typing import Optional
 
 from schedd._clock import monotonic
 
@@ -16,7 +15,7 @@ class IdleWatch:
         self._seconds = seconds
         self._on_idle = on_idle
         # For each pool, the times of the first and the last of its empty polls in a row.
-        self._spans: dict[object, Optional[tuple[float, float]]] = {}
+        self._spans: dict[object, tuple[float, float] | None] = {}
 
     def restart(self, pool: object) -> None:
         """A pool calls this when it is created, when it gets a task, and in an outage."""

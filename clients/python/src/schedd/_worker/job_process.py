@@ -17,7 +17,6 @@ import socket
 import sys
 import threading
 from collections.abc import Mapping
-from typing import Optional
 
 from schedd._callbacks import get_logger
 from schedd._outcomes import Outcome
@@ -43,7 +42,7 @@ def is_job_process() -> bool:
     return messages.SOCKET_VARIABLE in os.environ
 
 
-def serve_worker(handlers: Mapping[str, Handler], prepare: Optional[Prepare], code: str) -> None:
+def serve_worker(handlers: Mapping[str, Handler], prepare: Prepare | None, code: str) -> None:
     """Runs tasks until the worker asks this process to exit. `code` identifies the application."""
     link = _Link(socket.socket(fileno=int(os.environ.pop(messages.SOCKET_VARIABLE))))
     if os.environ.pop(messages.CODE_VARIABLE, code) != code:
@@ -95,7 +94,7 @@ class _ForwardedOutput(AttemptOutput):
 
 class _Server:
     def __init__(
-        self, link: _Link, handlers: Mapping[str, Handler], prepare: Optional[Prepare]
+        self, link: _Link, handlers: Mapping[str, Handler], prepare: Prepare | None
     ) -> None:
         self.handlers = build_handlers(handlers, prepare=prepare)
         self._link = link

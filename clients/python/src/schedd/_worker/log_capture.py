@@ -1,7 +1,6 @@
 """Copies records from `logging` to the log of the attempt whose handler wrote them."""
 
 import logging
-from typing import Optional
 
 from schedd._worker.output import LINE_CHARACTERS_MAX
 from schedd._worker.task import running_tasks
@@ -46,7 +45,7 @@ def _is_capture(handler: logging.Handler) -> bool:
 
 
 def _has_other_handler(name: str) -> bool:
-    logger: Optional[logging.Logger] = logging.getLogger(name)
+    logger: logging.Logger | None = logging.getLogger(name)
     while logger is not None and all(map(_is_capture, logger.handlers)):
         logger = logger.parent
     return logger is not None

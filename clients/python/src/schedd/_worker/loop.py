@@ -1,7 +1,5 @@
 """Defines AsyncWorker, which starts its pools, reports its health and stops gracefully."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import math
@@ -12,7 +10,7 @@ import uuid
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
-from typing import TYPE_CHECKING, Optional, Union
+from typing import Unpack
 
 from schedd._async.calls import AsyncCalls
 from schedd._async.client import AsyncClient
@@ -34,9 +32,6 @@ from schedd._worker.options import PoolPlan, WorkerOptions, plan_pools
 from schedd._worker.pool import POLL_SECONDS, Pool
 from schedd._worker.process_pool import ProcessPool, ProcessSettings
 from schedd._worker.signals import on_stop_signals
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 # After its timeout, `stop` waits this long for the last poll and for aborted handlers to be
 # reported.
@@ -63,8 +58,8 @@ class JobSettings:
     """What the worker of an application knows in addition to a plain worker's options."""
 
     home_queues: Mapping[str, str] = field(default_factory=dict)
-    prepare: Optional[Prepare] = None
-    processes: Optional[ProcessSettings] = None
+    prepare: Prepare | None = None
+    processes: ProcessSettings | None = None
 
 
 class AsyncWorker:
@@ -77,7 +72,7 @@ class AsyncWorker:
 
     def __init__(
         self,
-        client: Union[AsyncClient, Client],
+        client: AsyncClient | Client,
         handlers: Mapping[str, Handler],
         **options: Unpack[WorkerOptions],
     ) -> None:
@@ -85,7 +80,7 @@ class AsyncWorker:
 
     def _set_up(
         self,
-        client: Union[AsyncClient, Client],
+        client: AsyncClient | Client,
         handlers: Mapping[str, Handler],
         options: WorkerOptions,
         jobs: JobSettings,
@@ -122,21 +117,21 @@ class AsyncWorker:
             self._build_pool(plan, poll_fields, handlers, jobs.processes)
             for plan in plan_pools(options, handlers, jobs.home_queues, process_count)
         ]
-        self._health_server: Optional[HealthServer] = None
+        self._health_server: HealthServer | None = None
         if options.get("health_port") is not None:
             address = (options.get("health_host"), options["health_port"])
             self._health_server = HealthServer(*address, self._check_health)
         elif options.get("health_host") is not None:
             raise invalid_argument("health_host", "has no effect without health_port")
-        self._polling: Optional[asyncio.Task[None]] = None
-        self._stopping: Optional[asyncio.Task[None]] = None
+        self._polling: asyncio.Task[None] | None = None
+        self._stopping: asyncio.Task[None] | None = None
 
     def _build_pool(
         self,
         plan: PoolPlan,
         poll_fields: Json,
         handlers: Mapping[str, Handler],
-        settings: Optional[ProcessSettings],
+        settings: ProcessSettings | None,
     ) -> Pool:
         poll_fields = {
             **poll_fields,
@@ -184,7 +179,7 @@ class AsyncWorker:
             await self.stop()
             raise
 
-    async def stop(self, timeout: Optional[Duration] = None) -> None:
+    async def stop(self, timeout: Duration | None = None) -> None:
         """Takes no new tasks, waits for the running ones, and aborts those that take too long."""
         await asyncio.shield(self._begin_stop(None if timeout is None else _stop_seconds(timeout)))
 
@@ -241,7 +236,7 @@ class AsyncWorker:
             logger.info(IDLE_TEXT, self.worker_id, self._idle_seconds)
             self._begin_stop(None)
 
-    def _begin_stop(self, seconds: Optional[float]) -> asyncio.Task[None]:
+    def _begin_stop(self, seconds: float | None) -> asyncio.Task[None]:
         if self._stopping is None:
             seconds = self._stop_seconds if seconds is None else seconds
             self._stopping = asyncio.ensure_future(self._stop_within(seconds))
@@ -300,7 +295,7 @@ def _stop_seconds(timeout: Duration) -> float:
     return check_duration("stop_timeout", span, timedelta(), TIMEOUT_MAX)
 
 
-def _parse_idle_timeout(timeout: Optional[Duration]) -> float:
+def _parse_idle_timeout(timeout: Duration | None) -> float:
     if timeout is None:
         return math.inf
     span = parse_duration(timeout, "idle_timeout")

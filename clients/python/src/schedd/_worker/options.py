@@ -6,7 +6,7 @@ and slow tasks in one pool never take the slots of another.
 
 import hashlib
 from collections.abc import Callable, Mapping, Sequence
-from typing import NamedTuple, Optional, TypedDict
+from typing import NamedTuple, TypedDict
 
 from schedd._durations import Duration
 from schedd._errors import SchedulerError, invalid_argument
@@ -77,7 +77,7 @@ def plan_pools(
     options: WorkerOptions,
     handlers: Mapping[str, Handler],
     home_queues: Mapping[str, str],
-    processes: Optional[int],
+    processes: int | None,
 ) -> list[PoolPlan]:
     """Divides the handlers and queues among pools. `home_queues` has the queue of each job."""
     queues: list[str] = encode(Sequence[str], options.get("queues", ["default"]), "queues") or []

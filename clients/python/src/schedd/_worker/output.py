@@ -9,8 +9,8 @@ import re
 import threading
 from collections.abc import Iterator
 from contextvars import ContextVar
-from datetime import datetime, timezone
-from typing import Any, NamedTuple, Optional
+from datetime import UTC, datetime
+from typing import Any, NamedTuple
 
 from schedd._callbacks import get_logger
 from schedd._results import Progress
@@ -33,9 +33,9 @@ logger = get_logger("schedd.task")
 class OutputUpdate(NamedTuple):
     """An AttemptProgress message to send, with the last line and the progress that it covers."""
 
-    json: Optional[Json]
+    json: Json | None
     line_count: int
-    progress: Optional[Progress]
+    progress: Progress | None
 
 
 class RunningStep:
@@ -64,13 +64,13 @@ class RunningStep:
             running_step.reset(token)
 
 
-running_step: ContextVar[Optional[RunningStep]] = ContextVar("schedd_step", default=None)
+running_step: ContextVar[RunningStep | None] = ContextVar("schedd_step", default=None)
 
 
 def build_line(level: int, message: str) -> Json:
     name = logging.getLevelName(next((one for one in _LEVELS if level >= one), logging.DEBUG))
     text = message[:LINE_CHARACTERS_MAX].encode(errors="replace").decode()
-    time = encode(datetime, datetime.now(timezone.utc), "time")
+    time = encode(datetime, datetime.now(UTC), "time")
     return {"time": time, "level": f"LOG_LEVEL_{name}", "message": text}
 
 
@@ -88,8 +88,8 @@ class AttemptOutput:
         self._unsent: collections.deque[Json] = collections.deque()
         self._characters = 0
         self._line_count = 0
-        self._progress: Optional[Progress] = None
-        self._sent_progress: Optional[Progress] = None
+        self._progress: Progress | None = None
+        self._sent_progress: Progress | None = None
         self._is_text_only = False
         self.steps = RunningSteps()
 
@@ -187,9 +187,8 @@ def _spell_out_errors(value: Any, depth: int) -> object:
     if isinstance(value, BaseException):
         text = f"{type(value).__name__}: {value}".removesuffix(": ")
         cause = value.__cause__ or (None if value.__suppress_context__ else value.__context__)
-        members = getattr(value, "exceptions", None)
-        if isinstance(members, tuple):
-            text += f" {_spell_out_errors(list(members), depth - 1)}"
+        if isinstance(value, BaseExceptionGroup):
+            text += f" {_spell_out_errors(list(value.exceptions), depth - 1)}"
         return text if cause is None else f"{text}; caused by {_spell_out_errors(cause, depth - 1)}"
     if type(value) in (list, tuple):
         return type(value)(_spell_out_errors(one, depth - 1) for one in value)
@@ -206,5 +205,5 @@ def _sanitize_count(value: float) -> float:
     """Replaces an invalid count such as NaN by 0, so that reporting cannot fail a handler."""
     try:
         return float(value) if 0 <= float(value) < math.inf else 0
-    except (OverflowError, TypeError, ValueError):
+    except OverflowError, TypeError, ValueError:
         return 0

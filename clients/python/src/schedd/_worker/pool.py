@@ -9,7 +9,6 @@ import functools
 import math
 from collections.abc import Awaitable
 from dataclasses import dataclass, field, replace
-from typing import Optional
 
 from schedd._async.calls import new_request_id
 from schedd._callbacks import get_logger
@@ -67,7 +66,7 @@ class Pool:
         plan: PoolPlan,
         context: AttemptContext,
         poll_fields: Json,
-        processes: Optional[ProcessPool],
+        processes: ProcessPool | None,
         *,
         runs_batches: bool,
         idle: IdleWatch,
@@ -75,10 +74,10 @@ class Pool:
         self.plan = plan
         self.processes = processes
         self.attempts: dict[asyncio.Task[None], WorkerAttempt] = {}
-        self.polling: Optional[asyncio.Task[None]] = None
-        self.is_connected: Optional[bool] = None
+        self.polling: asyncio.Task[None] | None = None
+        self.is_connected: bool | None = None
         """Whether the last poll succeeded. It is None until the first poll has ended."""
-        self.last_failure: Optional[SchedulerError] = None
+        self.last_failure: SchedulerError | None = None
         self._lender = SlotLender(plan.concurrency, self._on_lent)
         self._run_handler = context.run
         self._context = context if processes else replace(context, run=self._run_in_slot)
@@ -93,12 +92,12 @@ class Pool:
         # The attempts that have given up their slots. There are at most as many as slots.
         self._stalled: set[WorkerAttempt] = set()
         self._is_stopping = False
-        self._retries: Optional[Retries] = None
+        self._retries: Retries | None = None
         self._pause = 0.0
         self._reports_overdue = True
         self._reports_timeouts_from = -math.inf
 
-    def start(self, accepted: "asyncio.Future[None]", pools: "list[Pool]") -> "asyncio.Task[None]":
+    def start(self, accepted: asyncio.Future[None], pools: list[Pool]) -> asyncio.Task[None]:
         """Begins to poll. It resolves `accepted` when each of `pools` has ended its first poll."""
         self._loop = asyncio.get_running_loop()
         self._has_room = asyncio.Event()
@@ -119,16 +118,14 @@ class Pool:
         """Whether a job process has found newly deployed code. All pools then stop polling."""
         return self.processes is not None and self.processes.is_outdated
 
-    def explain_if_stuck(self) -> Optional[str]:
+    def explain_if_stuck(self) -> str | None:
         """Says why the pool can run nothing, and may never recover unless the worker restarts."""
         if self.processes is not None:
             return self.processes.start_failure if self.processes.is_broken else None
         return STUCK_REASON if self._count_overdue() >= self.plan.concurrency else None
 
-    async def _poll_until_stopped(
-        self, accepted: "asyncio.Future[None]", pools: "list[Pool]"
-    ) -> None:
-        poll: Optional[_Poll] = None
+    async def _poll_until_stopped(self, accepted: asyncio.Future[None], pools: list[Pool]) -> None:
+        poll: _Poll | None = None
         while not self._is_stopping:
             self._free_stalled_slots()
             if self._count_free_slots() <= 0:
@@ -184,9 +181,10 @@ class Pool:
     async def _wait_for_room(self, seconds: float) -> None:
         self._has_room.clear()
         with contextlib.suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(self._has_room.wait(), seconds)
+            async with asyncio.timeout(seconds):
+                await self._has_room.wait()
 
-    def _on_process_change(self, pools: "list[Pool]") -> None:
+    def _on_process_change(self, pools: list[Pool]) -> None:
         if self.is_outdated:
             for pool in pools:
                 pool.stop_polling()
@@ -305,7 +303,7 @@ class Pool:
                     return
                 await asyncio.sleep(compute_retry_pause(error))
 
-    def _remove_attempt(self, work: "asyncio.Task[None]") -> None:
+    def _remove_attempt(self, work: asyncio.Task[None]) -> None:
         self._stalled.discard(self.attempts.pop(work))
         self._wake_if_needed()
         if not work.cancelled() and work.exception() is not None:

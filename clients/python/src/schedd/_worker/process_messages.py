@@ -6,7 +6,7 @@ They travel over a socket pair that only those two processes have.
 import pickle
 import struct
 from collections.abc import Sequence
-from typing import NamedTuple, Union
+from typing import NamedTuple
 
 from schedd._outcomes import AbortCause, Outcome
 from schedd._results import Progress
@@ -76,10 +76,10 @@ class Done(NamedTuple):
     memory_bytes: int
 
 
-ToProcess = Union[Run, Abort, Stopping, Exit]
-ToWorker = Union[Changed, Ready, Logged, Progressed, Stepped, Done]
+ToProcess = Run | Abort | Stopping | Exit
+ToWorker = Changed | Ready | Logged | Progressed | Stepped | Done
 
 
-def pack(message: Union[ToProcess, ToWorker]) -> bytes:
+def pack(message: ToProcess | ToWorker) -> bytes:
     data = pickle.dumps(message)
     return LENGTH.pack(len(data)) + data

@@ -22,7 +22,7 @@ import socket
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Optional, cast
+from typing import cast
 
 from schedd._callbacks import get_logger
 from schedd._errors import SchedulerError
@@ -90,7 +90,7 @@ class ProcessPool:
         self.collector = Collector(Batch(self._run, size=size, wait=wait), HandlerThreads())
         self._processes: set[_Process] = set()
         self._keepers: list[asyncio.Task[None]] = []
-        self.start_failure: Optional[str] = None
+        self.start_failure: str | None = None
         self._has_started = False
         self._compares_code = True
         self.is_outdated = False
@@ -201,9 +201,9 @@ class _Process:
         self._accept_changed_code = accept_changed_code
         self._is_refused = False
         self._loop = asyncio.get_running_loop()
-        self._outcomes: Optional[asyncio.Future[Sequence[Outcome]]] = None
+        self._outcomes: asyncio.Future[Sequence[Outcome]] | None = None
         self._deadlines: dict[AttemptKey, float] = {}
-        self._kill_timer: Optional[asyncio.TimerHandle] = None
+        self._kill_timer: asyncio.TimerHandle | None = None
         self._job_count = 0
         self._is_ending = False
         self._was_killed = False
@@ -258,7 +258,7 @@ class _Process:
                 self._finish([self._build_failure(task, ending) for task in self.tasks.values()])
         return ending
 
-    def run(self, tasks: Sequence[WorkerTask]) -> "asyncio.Future[Sequence[Outcome]]":
+    def run(self, tasks: Sequence[WorkerTask]) -> asyncio.Future[Sequence[Outcome]]:
         self.tasks = {key_of(task): task for task in tasks}
         self._outcomes = self._loop.create_future()
         self.announce_stop()

@@ -6,7 +6,6 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Optional
 
 STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
 # Signals closer together than this count as one. A terminal signals the whole process group, and a
@@ -24,7 +23,7 @@ def on_stop_signals(stop: Callable[[], object]) -> Iterator[None]:
     if threading.current_thread() is not threading.main_thread():
         yield
         return
-    first: Optional[float] = None
+    first: float | None = None
 
     def restore() -> None:
         for number, handler in before.items():

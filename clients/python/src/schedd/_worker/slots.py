@@ -8,7 +8,7 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Callable
-from typing import Literal, Optional
+from typing import Literal
 
 # A pass in its grace still holds memory, a lease and perhaps threads, so each slot has at most this
 # many.
@@ -32,7 +32,7 @@ class SlotLender:
         self.keepers: set[str] = set()
         """The handlers that have once failed to get a slot back."""
 
-    def enter(self, handler: str) -> "Optional[HeldSlot]":
+    def enter(self, handler: str) -> HeldSlot | None:
         """Returns None if passes have taken back the slot for which the task was leased."""
         with self.lock:
             if self.held_count >= self.size and (self.returned or self.returning):

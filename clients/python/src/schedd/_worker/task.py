@@ -6,7 +6,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Optional
+from typing import TYPE_CHECKING, Any
 
 from schedd import _celery_names
 from schedd._content import encode_result, truncate_text
@@ -26,7 +26,7 @@ class Assignment:
     attempt: InFlightAttempt
     idempotency_key: str = ""
     last_attempt: bool = False
-    overrun_limit: Optional[timedelta] = None
+    overrun_limit: timedelta | None = None
     """This is set if the cluster lets a handler overrun its timeout, and accepts a late success."""
     may_lease_next: bool = False
     input_form: str = ""
@@ -53,11 +53,11 @@ class StopSignal:
     """The request to abort an attempt. Handlers read it through WorkerTask, which records that."""
 
     def __init__(self) -> None:
-        self.cause: Optional[AbortCause] = None
+        self.cause: AbortCause | None = None
         self.event = threading.Event()
         # A handler that has looked at the signal may have returned early because of it (CLIENT-25).
         self.was_read = False
-        self._listener: Optional[Callable[[AbortCause], None]] = None
+        self._listener: Callable[[AbortCause], None] | None = None
 
     def set(self, cause: AbortCause) -> None:
         self.cause = cause
@@ -85,8 +85,8 @@ class WorkerTask:
     def __init__(
         self,
         assignment: Assignment,
-        output: Optional[AttemptOutput] = None,
-        stopping: Optional[threading.Event] = None,
+        output: AttemptOutput | None = None,
+        stopping: threading.Event | None = None,
     ) -> None:
         self._assignment = assignment
         self.record: Task = assignment.task
@@ -108,7 +108,7 @@ class WorkerTask:
         """
         self._stop = StopSignal()
         self._may_overrun = bool(assignment.overrun_limit)
-        self.progress: Optional[str] = None
+        self.progress: str | None = None
         """The latest text of `report_progress`."""
         self._output = output or AttemptOutput()
         self._output.steps.is_accepted = assignment.accepts_running_steps
@@ -117,30 +117,30 @@ class WorkerTask:
         self._has_input = True
         # The job layer records here how an exception is to be reported, should it end the attempt.
         # It does not wrap the exception, so that the report has its own type and traceback.
-        self._verdict: Optional[tuple[BaseException, Verdict]] = None
+        self._verdict: tuple[BaseException, Verdict] | None = None
         self._starts: list[Any] = []
         # A job that may take steps has its StepRunner here. Each stored step restarts the timeout.
         self._steps: Any = None
         self._renew_timeout: Callable[[], None] = lambda: None
         # A job process has none, because it cannot run another task meanwhile.
-        self._slot: Optional[HeldSlot] = None
+        self._slot: HeldSlot | None = None
         policy = assignment.task.retry_policy
         self._has_one_attempt = policy is not None and policy.max_attempts == 1
         # A job whose arguments `RetryAfter` can change sets this blocking function.
-        self._store_arguments: Optional[Callable[[WorkerTask, Mapping[str, object]], None]] = None
+        self._store_arguments: Callable[[WorkerTask, Mapping[str, object]], None] | None = None
         self.log: AttemptLog = AttemptLog(self.task_id, self._output)
         """The log that is stored with the attempt, as in `task.log.info("read", rows=3)`."""
         self.transaction: Any = None
         """For a job with `once`, the connection whose transaction marks the job as done."""
 
     @property
-    def abort_cause(self) -> Optional[AbortCause]:
+    def abort_cause(self) -> AbortCause | None:
         """Why the handler has to stop, or None if it may continue."""
         self._stop.was_read = True
         return self._stop.cause
 
     @abort_cause.setter
-    def abort_cause(self, cause: Optional[AbortCause]) -> None:
+    def abort_cause(self, cause: AbortCause | None) -> None:
         self._stop.cause = cause
 
     @property

@@ -8,19 +8,17 @@ import queue
 import sys
 import threading
 from collections.abc import Awaitable, Callable, Coroutine
-from typing import Any, NamedTuple, Optional, TypeVar
+from typing import Any, NamedTuple
 
 from schedd._async.runtime import await_fully
 from schedd._callbacks import get_logger
 from schedd._generators import refuse_generator
 from schedd._worker.task import current_batch
 
-T = TypeVar("T")
-
 logger = get_logger("schedd.worker")
 
 # In a handler's thread, this is a future on the worker's loop that resolves at an abort.
-_thread_abort: "contextvars.ContextVar[asyncio.Future[None]]" = contextvars.ContextVar("abort")
+_thread_abort: contextvars.ContextVar[asyncio.Future[None]] = contextvars.ContextVar("abort")
 
 
 class HandlerCall(NamedTuple):
@@ -39,7 +37,7 @@ class HandlerThreads:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._idle: list[queue.SimpleQueue[Optional[HandlerCall]]] = []
+        self._idle: list[queue.SimpleQueue[HandlerCall | None]] = []
         self._is_closed = False
 
     def start(self, call: HandlerCall) -> None:
@@ -52,7 +50,7 @@ class HandlerThreads:
 
     def serve_in_this_thread(self, on_idle: Callable[[], None]) -> None:
         """Makes the calling thread one of the pool's, until the pool is closed."""
-        inbox: queue.SimpleQueue[Optional[HandlerCall]] = queue.SimpleQueue()
+        inbox: queue.SimpleQueue[HandlerCall | None] = queue.SimpleQueue()
         with self._lock:
             self._idle.append(inbox)
         on_idle()
@@ -65,7 +63,7 @@ class HandlerThreads:
             while self._idle:
                 self._idle.pop().put(None)
 
-    def _work(self, inbox: "queue.SimpleQueue[Optional[HandlerCall]]") -> None:
+    def _work(self, inbox: queue.SimpleQueue[HandlerCall | None]) -> None:
         for call in iter(inbox.get, None):
             # Some libraries recognize the main thread by its name.
             if threading.current_thread() is not threading.main_thread():
@@ -85,7 +83,7 @@ class HandlerThreads:
         _release_django_connections(even_fresh=True)
 
 
-async def call_handler(
+async def call_handler[T](
     handler: Callable[[T], object], argument: T, threads: HandlerThreads
 ) -> object:
     """Calls the handler of the running tasks: a coroutine on this loop, a function in a thread."""
@@ -127,7 +125,7 @@ def await_from_thread(
     abort = _thread_abort.get()
 
     # The error is returned, because a SystemExit that left an asyncio task would end the loop.
-    async def run() -> tuple[object, Optional[BaseException]]:
+    async def run() -> tuple[object, BaseException | None]:
         own = asyncio.current_task()
         abort.add_done_callback(lambda _: own and own.cancel())
         try:
@@ -151,7 +149,7 @@ def _is_aborted() -> bool:
     return all(task._stop.cause is not None for task in current_batch())
 
 
-async def _run_in_thread(
+async def _run_in_thread[T](
     handler: Callable[[T], object], argument: T, threads: HandlerThreads
 ) -> object:
     loop = asyncio.get_running_loop()
@@ -161,7 +159,7 @@ async def _run_in_thread(
     context.run(_thread_abort.set, abort)
     # The error is passed in a variable, because a future cannot hold a StopIteration.
     returned: object = None
-    failure: Optional[BaseException] = None
+    failure: BaseException | None = None
 
     def run() -> None:
         nonlocal returned, failure

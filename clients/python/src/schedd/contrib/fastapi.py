@@ -1,10 +1,8 @@
 """The integration for FastAPI and Starlette: a lifespan for workers, and a route for receivers."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
-from typing import TYPE_CHECKING, Any, Union
+from typing import Any, Unpack
 
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import ClientDisconnect, Request
@@ -12,9 +10,6 @@ from starlette.responses import Response
 
 from schedd import App, WorkerOptions
 from schedd.receiver import AsyncReceiver, Receiver
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 __all__ = ["endpoint", "lifespan"]
 
@@ -33,7 +28,7 @@ def lifespan(
 
 
 def endpoint(
-    receiver: Union[AsyncReceiver[Any], Receiver[Any]],
+    receiver: AsyncReceiver[Any] | Receiver[Any],
 ) -> Callable[[Request], Awaitable[Response]]:
     """Builds a route, as in `app.add_api_route(path, endpoint(receiver), methods=["POST"])`.
 

@@ -4,8 +4,8 @@ import functools
 import logging
 import warnings
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from datetime import datetime, timezone
-from typing import Any, Optional, TypedDict, Union
+from datetime import UTC, datetime
+from typing import Any, TypedDict
 
 import django
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
@@ -68,17 +68,17 @@ class Setting(TypedDict, total=False):
     """The keys of `settings.SCHEDD`. Those not described here are the options of `App`."""
 
     NAME: str
-    QUEUES: Mapping[str, Union[QueueOptions, QueueFields]]
+    QUEUES: Mapping[str, QueueOptions | QueueFields]
     DEFAULTS: JobDefaults
     ROUTES: Mapping[str, JobDefaults]
     TIME_ZONE: str
-    MIDDLEWARE: Sequence[Union[str, Middleware]]
+    MIDDLEWARE: Sequence[str | Middleware]
     """Functions, or their dotted paths."""
-    BEFORE_ENQUEUE: Sequence[Union[str, EnqueueHook]]
+    BEFORE_ENQUEUE: Sequence[str | EnqueueHook]
     """Functions, or their dotted paths."""
     QUALIFIED_NAMES: bool
     VERSION: str
-    ENDPOINTS: Union[str, Sequence[str]]
+    ENDPOINTS: str | Sequence[str]
     API_KEY: ApiKey
     NAMESPACE: str
     TLS: Tls
@@ -100,8 +100,8 @@ class DjangoApp(App):
         *,
         database: str = DEFAULT_DB_ALIAS,
         outbox: bool = False,
-        middleware: Sequence[Union[str, Middleware]] = (),
-        before_enqueue: Sequence[Union[str, EnqueueHook]] = (),
+        middleware: Sequence[str | Middleware] = (),
+        before_enqueue: Sequence[str | EnqueueHook] = (),
         **options: Any,
     ) -> None:
         super().__init__(name, store=DjangoStore(database), **options)
@@ -140,7 +140,7 @@ class DjangoApp(App):
             raise ImproperlyConfigured("SCHEDD: EAGER: is on, so jobs never reach a worker")
         return super()._build_worker(*args, **kwargs)
 
-    def _choose_time_zone(self, job: str) -> Optional[str]:
+    def _choose_time_zone(self, job: str) -> str | None:
         # Django's zone cannot be the default, because that would move the schedules of projects
         # that were written for 0.6.0.
         is_surprising = not self._time_zone and settings.TIME_ZONE not in (None, "UTC", "Etc/UTC")
@@ -164,7 +164,7 @@ class DjangoApp(App):
                 getattr(backend, "_add_known_tasks", lambda: None)()
 
     def _join_transaction(
-        self, write: Callable[[], object], submission: Optional[Submission] = None
+        self, write: Callable[[], object], submission: Submission | None = None
     ) -> bool:
         if self._is_eager:
             for fields in submission.tasks if submission is not None else ():
@@ -185,14 +185,14 @@ class DjangoApp(App):
         if submission is not None and self._has_outbox and self._test_id is None:
             namespace = self.client._calls.settings.namespace
             task_ids = enqueue_tasks(connection, submission.tasks, namespace=namespace)
-            for receipt, task_id in zip(submission.receipts, task_ids):
+            for receipt, task_id in zip(submission.receipts, task_ids, strict=True):
                 receipt.task_id, receipt.stage = task_id, "in outbox"
             return True
         if submission is not None:
             # Validate the tasks and choose their ids now, while the transaction can still roll
             # back.
-            now = None if self._test_id else datetime.now(timezone.utc)
-            for fields, receipt in zip(submission.tasks, submission.receipts):
+            now = None if self._test_id else datetime.now(UTC)
+            for fields, receipt in zip(submission.tasks, submission.receipts, strict=True):
                 receipt.task_id, receipt.stage = (
                     build_row(fields, None, "")["taskId"],
                     "uncommitted",
@@ -204,7 +204,7 @@ class DjangoApp(App):
         send_on_commit(connection, write, submission)
         return True
 
-    def _find_unsent(self, task_id: str) -> Optional[Task]:
+    def _find_unsent(self, task_id: str) -> Task | None:
         """Finds a task that waits for this thread's commit, or for the outbox relay."""
         connection = connections[self._database]
         task = find_uncommitted(connection, task_id)
@@ -213,7 +213,7 @@ class DjangoApp(App):
         return task
 
     async def _ajoin_transaction(
-        self, write: Callable[[], object], submission: Optional[Submission] = None
+        self, write: Callable[[], object], submission: Submission | None = None
     ) -> bool:
         # This coroutine may have been called by blocking code that is in a transaction.
         return await sync_to_async(self._join_transaction)(write, submission)

@@ -7,7 +7,7 @@ import logging
 import warnings
 import weakref
 from collections.abc import Callable
-from typing import Any, Optional
+from typing import Any
 
 from django.db import transaction
 
@@ -35,13 +35,13 @@ class CommitHook:
     def __init__(
         self,
         write: Callable[[], object],
-        submission: Optional[Submission],
-        pending: "weakref.WeakSet[CommitHook]",
+        submission: Submission | None,
+        pending: weakref.WeakSet[CommitHook],
     ) -> None:
         self.submission = submission
         self._write = write
         self._pending = pending
-        self._refusal: Optional[SchedulerError] = None
+        self._refusal: SchedulerError | None = None
 
     def __call__(self) -> None:
         self._pending.discard(self)
@@ -61,13 +61,13 @@ class CommitHook:
 
 # The hooks that have not run yet, by connection. Only Django holds on to a hook, so one that a
 # rollback has discarded disappears from here too.
-_pending_hooks: "weakref.WeakKeyDictionary[Any, weakref.WeakSet[CommitHook]]" = (
+_pending_hooks: weakref.WeakKeyDictionary[Any, weakref.WeakSet[CommitHook]] = (
     weakref.WeakKeyDictionary()
 )
 
 
 def send_on_commit(
-    connection: Any, write: Callable[[], object], submission: Optional[Submission]
+    connection: Any, write: Callable[[], object], submission: Submission | None
 ) -> None:
     pending = _pending_hooks.setdefault(connection, weakref.WeakSet())
     hook = CommitHook(write, submission, pending)
@@ -75,7 +75,7 @@ def send_on_commit(
     transaction.on_commit(hook, using=connection.alias)
 
 
-def warn_if_in_test_case(connection: Any, submission: Optional[Submission]) -> None:
+def warn_if_in_test_case(connection: Any, submission: Submission | None) -> None:
     # Django has no public way to ask this. If it renames these, only the warning is lost.
     blocks = getattr(connection, "atomic_blocks", ())
     if not any(getattr(block, "_from_testcase", False) for block in blocks):
@@ -89,7 +89,7 @@ def warn_if_in_test_case(connection: Any, submission: Optional[Submission]) -> N
     logger.warning(text)
 
 
-def find_uncommitted(connection: Any, task_id: str) -> Optional[Task]:
+def find_uncommitted(connection: Any, task_id: str) -> Task | None:
     submissions = (hook.submission for hook in _pending_hooks.get(connection, ()))
     for fields in (fields for one in submissions if one for fields in one.tasks):
         if fields.get("task_id") == task_id:
@@ -103,7 +103,7 @@ def find_uncommitted(connection: Any, task_id: str) -> Optional[Task]:
     return None
 
 
-def find_in_outbox(connection: Any, task_id: str) -> Optional[Task]:
+def find_in_outbox(connection: Any, task_id: str) -> Task | None:
     """Reads a row of the outbox. One that the cluster has refused is a task that has failed."""
     with connection.cursor() as cursor:
         query = f"select task::text, created_at, refused from {TABLE} where task->>'taskId' = %s"

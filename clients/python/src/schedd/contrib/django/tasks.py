@@ -15,7 +15,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime
 from importlib import import_module
-from typing import Any, Optional
+from typing import Any
 
 from django.apps import apps
 from django.tasks import Task, TaskResult
@@ -154,9 +154,9 @@ class ScheddBackend(BaseTaskBackend):
 
         def run(
             args: Sequence[Any] = (),
-            kwargs: Optional[dict[str, Any]] = None,
-            priority: Optional[int] = None,
-            run_after: Optional[str] = None,
+            kwargs: dict[str, Any] | None = None,
+            priority: int | None = None,
+            run_after: str | None = None,
         ) -> Any:
             return self._run_shared(task.module_path, args, kwargs or {}, priority, run_after)
 
@@ -172,8 +172,8 @@ class ScheddBackend(BaseTaskBackend):
         task: str,
         args: Sequence[Any],
         kwargs: dict[str, Any],
-        priority: Optional[int],
-        run_after: Optional[str] = None,
+        priority: int | None,
+        run_after: str | None = None,
     ) -> Any:
         attempt = current_task()
         own = self._import_task(task, attempt.record, priority, run_after)
@@ -185,7 +185,7 @@ class ScheddBackend(BaseTaskBackend):
         return inspect.iscoroutinefunction(task.func) and not self.options.get("once")
 
     def _import_task(
-        self, path: str, record: models.Task, priority: Optional[int], run_after: Optional[str]
+        self, path: str, record: models.Task, priority: int | None, run_after: str | None
     ) -> Task:
         # An ImportError is an ordinary, retryable failure, because a deploy may bring the code
         # soon.

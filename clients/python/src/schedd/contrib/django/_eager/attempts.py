@@ -6,7 +6,7 @@ import inspect
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple
 
 from asgiref.sync import async_to_sync, sync_to_async
 
@@ -27,7 +27,7 @@ in_eager_job: contextvars.ContextVar[bool] = contextvars.ContextVar("schedd_eage
 
 class AttemptEnd(NamedTuple):
     outcome: Outcome
-    error: Optional[Exception]
+    error: Exception | None
 
 
 def run_eagerly(handler: Handler, prepare: Prepare, task: WorkerTask) -> AttemptEnd:

@@ -5,7 +5,6 @@ import collections
 import logging
 import threading
 from collections.abc import Callable, Sequence
-from typing import Optional
 from urllib.parse import unquote
 
 from asgiref.sync import sync_to_async
@@ -65,7 +64,7 @@ class EagerCluster:
             raise SchedulerError("FAILED_PRECONDITION", why)
         return answer
 
-    def _answer_for_task(self, verb: str, path: str, fields: Json) -> Optional[Json]:
+    def _answer_for_task(self, verb: str, path: str, fields: Json) -> Json | None:
         if not path.startswith("tasks/"):
             return None
         escaped, _, action = path.removeprefix("tasks/").replace(":", "/").partition("/")
@@ -89,7 +88,9 @@ class EagerCluster:
             named = (
                 {"name": one.task["parent"]["name"], "handler": one.handler} for one in members
             )
-            return {"tasks": [{**one.task, **more} for one, more in zip(members, named)]}
+            return {
+                "tasks": [{**one.task, **more} for one, more in zip(members, named, strict=True)]
+            }
         if route == ("PATCH", "") and record.state == "RUNNING":
             # This stores the arguments of RetryAfter.
             record.task.update(fields["task"])
@@ -183,22 +184,22 @@ class EagerCluster:
         return {"tasks": [one.to_json() for one in own]}
 
 
-def _build_members(policy: Optional[Json]) -> Members:
+def _build_members(policy: Json | None) -> Members:
     return Members(tolerated_failures=(policy or {}).get("toleratedFailures", 0))
 
 
-def _select(members: Optional[Members], states: Optional[Sequence[str]]) -> list[Record]:
+def _select(members: Members | None, states: Sequence[str] | None) -> list[Record]:
     records = members.by_name.values() if members else ()
     return [one for one in records if not states or one.task["state"] in states]
 
 
 def _build_clients(answer: Callable[[Call], Json]) -> tuple[Client, AsyncClient]:
     class EagerCalls(Calls):
-        def call(self, call: Call, retries: Optional[Retries] = None) -> Json:
+        def call(self, call: Call, retries: Retries | None = None) -> Json:
             return answer(call)
 
     class AsyncEagerCalls(AsyncCalls):
-        async def call(self, call: Call, retries: Optional[Retries] = None) -> Json:
+        async def call(self, call: Call, retries: Retries | None = None) -> Json:
             return await sync_to_async(answer)(call)
 
     client, async_client = Client("eager.invalid:1"), AsyncClient("eager.invalid:1")

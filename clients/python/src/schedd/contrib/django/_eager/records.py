@@ -2,8 +2,7 @@
 
 import uuid
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
-from typing import Optional
+from datetime import UTC, datetime
 
 from schedd._wire import Json, encode
 
@@ -12,10 +11,10 @@ from schedd._wire import Json, encode
 class Members:
     """The tasks that another one waits for, by name and in the order in which they were added."""
 
-    by_name: dict[str, "Record"] = field(default_factory=dict)
+    by_name: dict[str, Record] = field(default_factory=dict)
     tolerated_failures: int = 0
 
-    def list_failures(self) -> list["Record"]:
+    def list_failures(self) -> list[Record]:
         return [one for one in self.by_name.values() if one.state == "FAILED"]
 
     def is_tolerable(self) -> bool:
@@ -48,9 +47,9 @@ class Record:
         self.steps: dict[str, Json] = {}
         self.enqueued_errors: list[Exception] = []
         """The exceptions that have ended the jobs which its steps enqueued."""
-        self.awaited: Optional[Members] = None
+        self.awaited: Members | None = None
         """Its group, or the siblings that it runs after."""
-        self.started: Optional[Members] = None
+        self.started: Members | None = None
 
     @property
     def state(self) -> str:
@@ -72,4 +71,4 @@ class Record:
 
 
 def format_now() -> str:
-    return str(encode(datetime, datetime.now(timezone.utc), "time"))
+    return str(encode(datetime, datetime.now(UTC), "time"))

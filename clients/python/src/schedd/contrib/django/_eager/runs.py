@@ -3,7 +3,6 @@
 import base64
 import json
 from collections.abc import Callable
-from typing import Optional
 
 from schedd import App, RetryAfter
 from schedd._wire import Json, decode, without_unset
@@ -41,11 +40,11 @@ class Run:
         if reason != "SUCCEEDED":
             self._call_failure_handler(record)
 
-    def _finish_all(self, members: Optional[Members]) -> None:
+    def _finish_all(self, members: Members | None) -> None:
         for member in members.by_name.values() if members else ():
             self.finish(member)
 
-    def _wait_for(self, record: Record, members: Optional[Members]) -> Optional[str]:
+    def _wait_for(self, record: Record, members: Members | None) -> str | None:
         """Runs the members. If too many of them fail, it returns the reason for the task's end."""
         self._finish_all(members)
         if members is None or members.is_tolerable():
@@ -105,7 +104,7 @@ class Run:
         )
         return WorkerTask(assignment)
 
-    def _find_attempts_max(self, record: Record) -> Optional[int]:
+    def _find_attempts_max(self, record: Record) -> int | None:
         """Returns the number of attempts that the task or its queue states, if one does."""
         task = decode(Task, record.task)
         if task.delivery_guarantee == "AT_MOST_ONCE":
