@@ -59,7 +59,7 @@ type Application struct {
 }
 
 // JobDefaults are the options that an application can set for all its jobs. Producers do not know
-// them, so Retry and Timeout reach the tasks through the declaration, which needs schedd 0.7.0.
+// them, so Retry and Timeout reach the tasks through the declaration.
 type JobDefaults struct {
 	Retry   RetryPolicy
 	Timeout time.Duration

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,9 +21,6 @@ const (
 	heartbeatIntervalMax = 5 * time.Second
 	// If the handler has new progress or log lines, the next heartbeat is sent after this interval.
 	outputInterval = time.Second
-	// A node before 0.6.0 does not enforce attempt timeouts. The worker reports the timeout if the
-	// handler is still running this long after it.
-	timeoutGrace = 250 * time.Millisecond
 	// A handler that is still running this long after its context ended is reported as overdue.
 	overdueAfter = 5 * time.Second
 )
@@ -40,14 +36,11 @@ type assignment struct {
 	LastAttempt         bool
 	InputForm           string
 	MayIgnoreFields     bool
-	OverrunLimit        time.Duration
 	LostWorkerCount     int
 	MayLeaseNext        bool
 	Steps               []JobStep
 	StepScope           string
-	AcceptsRunningSteps bool
 	AcceptsStepSequence bool
-	AcceptsSignalWaits  bool
 }
 
 // attempt runs one handler, keeps its lease alive and reports its outcome.
@@ -59,9 +52,6 @@ type attempt struct {
 	name object
 	// askedAt is when the lease was asked for; it cannot have begun earlier.
 	askedAt time.Time
-	// mayOverrun means that the cluster waits for the handler beyond its timeout, and accepts a late
-	// success.
-	mayOverrun bool
 	// lostWorkerCount is how many attempts in a row, just before this one, have lost their worker.
 	lostWorkerCount int
 	// mayLeaseNext means that the cluster allows a success to lease the next task.
@@ -78,13 +68,11 @@ type attempt struct {
 }
 
 func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
-	leased.Task.ContentType = withoutForm(leased.Task.ContentType)
 	return &attempt{
 		worker:          w,
 		taskID:          leased.Task.ID,
 		name:            object{"leaseToken": leased.Attempt.LeaseToken},
 		askedAt:         askedAt,
-		mayOverrun:      leased.OverrunLimit > 0,
 		lostWorkerCount: leased.LostWorkerCount,
 		mayLeaseNext:    leased.MayLeaseNext,
 		job: &Job{
@@ -94,14 +82,13 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			IdempotencyKey:  leased.IdempotencyKey,
 			FencingToken:    leased.Attempt.LeaseToken,
 			worker:          w,
-			output:          newAttemptOutput(leased.AcceptsRunningSteps),
+			output:          newOutput(),
 			starts:          &starts{},
 			inputForm:       leased.InputForm,
 			mayIgnoreFields: leased.MayIgnoreFields,
 			steps: &steps{
 				scope: leased.StepScope, assigned: leased.Steps, refusal: noStepsHere,
 				acceptsSequence: leased.AcceptsStepSequence,
-				acceptsSignals:  leased.AcceptsSignalWaits,
 			},
 		},
 	}
@@ -157,41 +144,29 @@ func (a *attempt) run(values context.Context) {
 		outcome = a.handle(ctx)
 	}()
 
-	// If the cluster allows the handler to overrun its timeout, the cluster also ends the attempt
-	// when that takes too long.
-	var timedOut <-chan time.Time
-	if !a.mayOverrun {
-		timedOut = time.After(a.job.Task.AttemptTimeout + timeoutGrace)
-	}
+	// A handler may overrun its timeout. The cluster ends the attempt if that takes too long.
 	select {
 	case <-ended:
 		// A test may read its log as soon as the job has ended, so the warning must be written by then.
 		warn()
 		a.deliver(ctx, outcome)
-		return
-	case <-timedOut:
-		a.giveUp(ctx, object{"message": ErrAttemptTimedOut.Error(), "timedOut": true})
 	case <-w.waiting.Done():
-		// Report an interruption, because an expired lease would use up an attempt. The retry is
-		// delayed by the length of a lease, by which time the process has usually exited.
-		const message = "the worker stopped, and its handler did not end when it was told to"
-		a.giveUp(ctx, object{"message": message, "interrupted": true, "retryAfter": w.config.LeaseTTL})
-	}
-	stopHeartbeats()
-	// A handler that outlives its attempt occupies its worker slot until it ends.
-	select {
-	case <-ended:
-	case <-w.waiting.Done():
+		a.giveUp(ctx)
 	}
 }
 
-// giveUp reports a failure while the handler is still running. A cancelled task is not reported,
-// because that would free its slot in the queue's limits too early.
-func (a *attempt) giveUp(handling context.Context, failed object) {
+// giveUp reports an interruption while the handler is still running, because an expired lease would
+// use up an attempt. A cancelled task is not reported, because that would free its slot in the
+// queue's limits too early.
+func (a *attempt) giveUp(handling context.Context) {
 	a.onReportAlone = nil
-	if !a.isCancelled.Load() {
-		a.deliver(handling, buildFailureReport(failed))
+	if a.isCancelled.Load() {
+		return
 	}
+	// The retry is delayed by the length of a lease, by which time the process has usually exited.
+	const message = "the worker stopped, and its handler did not end when it was told to"
+	failed := object{"message": message, "interrupted": true, "retryAfter": a.worker.config.LeaseTTL}
+	a.deliver(handling, buildFailureReport(failed))
 }
 
 // warnIfTimedOut logs a timeout. Otherwise nobody would hear of a handler that ignores its context and
@@ -271,7 +246,7 @@ func (a *attempt) handle(ctx context.Context) report {
 			failure = fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 		outcome = buildReport(result, failure)
-		if completed, ok := outcome.fields["completed"].(object); ok && a.mayOverrun && seenStop == nil {
+		if completed, ok := outcome.fields["completed"].(object); ok && seenStop == nil {
 			completed["acceptLate"] = true
 		}
 	}()
@@ -329,17 +304,13 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 	interval := min(a.worker.config.LeaseTTL/heartbeatsPerLease, heartbeatIntervalMax)
 	expiry := time.AfterFunc(a.leaseLeft(a.askedAt), func() { abort(ErrLeaseLost) })
 	defer expiry.Stop()
-	isOlderNode := false
 	// Once the lease says that its worker is stopping, a kill costs no attempt (ATTEMPT-4). The
-	// channel is nil after a node has heard that, or has refused to hear it.
+	// channel is nil after a node has heard that.
 	stopping := a.job.Stopping()
 	for sentAt := a.askedAt; a.awaitHeartbeat(ctx, sentAt.Add(interval), stopping); {
 		fields := object{}
 		unsent, version := a.job.output.unsent()
 		unsent = a.job.output.steps.addTo(unsent)
-		if unsent != nil && isOlderNode {
-			unsent = &attemptProgress{Progress: unsent.Progress}
-		}
 		fields["progress"] = unsent
 		announcesStop := stopping != nil && a.worker.leasing.Err() != nil
 		if announcesStop {
@@ -356,18 +327,8 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 		}
 		tries := a.worker.client.newTries()
 		err := tries.run(ctx, r, &answer)
-		if announcesStop && (err == nil || err.Code == ErrInvalidArgument) {
+		if announcesStop && err == nil {
 			stopping = nil
-			if err != nil {
-				continue // Nodes before 0.8.0 refuse the field.
-			}
-		}
-		if err != nil && err.Code == ErrInvalidArgument && unsent != nil && !isOlderNode {
-			// Nodes before 0.6.0 accept only the progress text. Drop the rest, or the lease would
-			// expire.
-			a.worker.config.OnError(fmt.Errorf("the log and counts of task %s are left out: %w", a.taskID, err))
-			isOlderNode = true
-			continue
 		}
 		sentAt = tries.sentAt
 		switch {
@@ -420,11 +381,10 @@ func (a *attempt) deliver(handling context.Context, outcome report) {
 	w := a.worker
 	name := maps.Clone(a.name)
 	unsent, _ := a.job.output.unsent()
-	unsent = a.job.output.steps.addTo(unsent)
+	name["lastProgress"] = a.job.output.steps.addTo(unsent)
 	completed, _ := outcome.fields["completed"].(object)
 	countsLate := completed["acceptLate"] != nil
 	for fallbacksLeft := fallbacksMax; countsLate || !a.isRevoked.Load(); {
-		name["lastProgress"] = unsent
 		r := w.client.newReport(a.taskID, name, outcome)
 		err := a.sendReport(r, outcome.verb == ":complete")
 		// An error that says that the attempt is over is expected after a cancellation or a
@@ -432,10 +392,6 @@ func (a *attempt) deliver(handling context.Context, outcome report) {
 		isEnded := a.isCancelled.Load() || context.Cause(handling) == ErrAttemptTimedOut
 		if err == nil || isOver(err) && isEnded {
 			return
-		}
-		if err.Code == ErrInvalidArgument && unsent != nil && strings.Contains(err.Message, "lastProgress") {
-			unsent = nil // Nodes before 0.6.0 refuse the field.
-			continue
 		}
 		if err.Code == ErrInvalidArgument && fallbacksLeft > 0 {
 			if fallback, change := chooseFallback(outcome, err.Message); change != "" {

@@ -13,7 +13,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -66,8 +65,6 @@ type declarer struct {
 	application string
 	resources   []object
 	jobs        []object
-	// reliesOnDefaults means that some tasks get their policy only if the cluster knows jobs.
-	reliesOnDefaults bool
 	// revision is a hash of the declaration, so it is equal in all instances that declare the same.
 	revision string
 	// logged holds the messages of the previous declaration, so that they are not logged again.
@@ -100,7 +97,6 @@ func (a *Application) newDeclarer() (*declarer, error) {
 	return &declarer{
 		client: client, log: a.Worker.logger().With("application", a.Name),
 		application: a.Name, resources: resources, jobs: jobs, revision: hex.EncodeToString(hash[:8]),
-		reliesOnDefaults: a.Defaults.Timeout != 0 || !reflect.ValueOf(a.Defaults.Retry).IsZero(),
 	}, nil
 }
 
@@ -200,20 +196,12 @@ func (d *declarer) declare(ctx context.Context) (*Declared, error) {
 		path:   d.client.path("applications"),
 		fields: object{"revision": d.revision, "resources": d.resources, "jobs": d.jobs},
 	}
-	var answer struct {
-		Changes, Deferred []resourceChange
-		KnowsJobs         bool
-	}
-	err := d.client.call(ctx, r.on(d.application, ":declare"), &answer)
-	if refusal, ok := errors.AsType[*Error](err); ok && refusal.lacksField("jobs") {
-		delete(r.fields, "jobs") // Nodes before 0.7.0 refuse the field.
-		err = d.client.call(ctx, r, &answer)
-	}
-	if err != nil {
+	var answer struct{ Changes, Deferred []resourceChange }
+	if err := d.client.call(ctx, r.on(d.application, ":declare"), &answer); err != nil {
 		return nil, err
 	}
 	declared := &Declared{convertChanges(answer.Changes), convertChanges(answer.Deferred)}
-	d.logChanges(ctx, declared, answer.KnowsJobs)
+	d.logChanges(ctx, declared)
 	return declared, nil
 }
 
@@ -229,7 +217,7 @@ func convertChanges(sent []resourceChange) (changes []Change) {
 	return changes
 }
 
-func (d *declarer) logChanges(ctx context.Context, declared *Declared, knowsJobs bool) {
+func (d *declarer) logChanges(ctx context.Context, declared *Declared) {
 	before := d.logged
 	d.logged = map[string]bool{}
 	say := func(level slog.Level, format string, values ...any) {
@@ -237,12 +225,6 @@ func (d *declarer) logChanges(ctx context.Context, declared *Declared, knowsJobs
 		if d.logged[text] = true; !before[text] {
 			d.log.Log(ctx, level, "schedd: "+text)
 		}
-	}
-	const unknown = "the cluster does not store jobs until its upgrade to 0.7.0 is finalized, so "
-	if !knowsJobs && d.reliesOnDefaults {
-		say(slog.LevelWarn, unknown+"Defaults.Retry and Defaults.Timeout apply only to scheduled runs: set them on each job")
-	} else if !knowsJobs {
-		say(slog.LevelInfo, unknown+"a task has only its producer's policy, and a deferred change needs another declaration")
 	}
 	for _, c := range declared.Changes {
 		if c.Err != nil {

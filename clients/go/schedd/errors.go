@@ -3,7 +3,6 @@ package schedd
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -57,13 +56,6 @@ func (e *Error) Is(target error) bool { return target == e.Code }
 
 // Unwrap returns the error of the network or the context, if there was one.
 func (e *Error) Unwrap() error { return e.cause }
-
-// lacksField reports whether a node has refused a request because it is too old to know this field.
-func (e *Error) lacksField(field string) bool {
-	return slices.ContainsFunc(e.Violations, func(one Violation) bool {
-		return one.Field == field && strings.Contains(one.Description, "has no such field")
-	})
-}
 
 // invalid builds the error for an argument that the client refuses before it sends anything.
 func invalid(field, description string) *Error {

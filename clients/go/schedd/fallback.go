@@ -7,12 +7,10 @@ import (
 )
 
 const (
-	// fallbacksMax is the most fallbacks that one outcome can need. A snooze has the longest chain.
-	fallbacksMax = 4
+	// fallbacksMax is the most fallbacks that one outcome can need.
+	fallbacksMax = 2
 	day          = 24 * time.Hour
 	waitMax      = 366 * day
-	// Nodes before 0.6.0 refuse a longer retry_after.
-	olderRetryAfterMax = 7 * day
 )
 
 // chooseFallback returns a simpler report for an outcome that a node has refused as invalid. Otherwise
@@ -26,10 +24,6 @@ func chooseFallback(outcome report, why string) (_ report, change string) {
 	case ":snooze":
 		snoozed := outcome.fields["snoozed"].(object)
 		asked := snoozed["delay"].(time.Duration)
-		// Nodes before 0.8.0 refuse this field.
-		if snoozed["keepAge"] == true {
-			return buildSnoozeReport(asked), "its maximum age counts anew"
-		}
 		if wait := min(max(asked, time.Second), waitMax); wait != asked {
 			return buildSnoozeReport(wait), "it is put off by " + formatWait(wait)
 		}
@@ -43,29 +37,11 @@ func chooseFallback(outcome report, why string) (_ report, change string) {
 }
 
 func simplifyFailure(failed object, why string) (change string) {
-	// Nodes before 0.7.0 refuse this field.
-	if failed["unreadable"] != nil {
-		delete(failed, "unreadable")
-		return "it becomes a dead letter without being offered to other workers"
-	}
-	// Nodes before 0.8.0 refuse this field.
-	if failed["leaseLost"] == true {
-		delete(failed, "leaseLost")
-		return "it counts as an ordinary failure"
-	}
-	asked, _ := failed["retryAfter"].(time.Duration)
-	for _, most := range []time.Duration{waitMax, olderRetryAfterMax} {
-		if asked > most {
-			change = "its retry waits " + formatWait(most) + " or its backoff"
-			failed["retryAfter"] = most
-			failed["message"] = fmt.Sprintf("%s (%s: %s)", failed["message"], change, why)
-			return change
-		}
-	}
-	// Nodes before 0.6.0 refuse these fields.
-	if failed["interrupted"] == true || failed["timedOut"] == true {
-		failed["interrupted"], failed["timedOut"] = false, false
-		return "it counts as an ordinary failure"
+	if asked, _ := failed["retryAfter"].(time.Duration); asked > waitMax {
+		change = "its retry waits " + formatWait(waitMax) + " or its backoff"
+		failed["retryAfter"] = waitMax
+		failed["message"] = fmt.Sprintf("%s (%s: %s)", failed["message"], change, why)
+		return change
 	}
 	if failed["errorType"] != nil {
 		delete(failed, "errorType")

@@ -51,7 +51,7 @@ func (d *Definition[In, Out]) findContentType() string {
 	return contentType
 }
 
-// withoutForm hides the form, which servers before 0.8.0 do not do themselves.
+// withoutForm returns the content type without its form.
 func withoutForm(contentType string) string {
 	if strings.HasPrefix(contentType, formPrefix) {
 		return "application/json"

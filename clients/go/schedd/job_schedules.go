@@ -79,7 +79,7 @@ func (d *Definition[In, Out]) Unschedule(ctx context.Context, client *Client, id
 }
 
 // Schedules yields this job's schedules, without their inputs. It looks in its application's present
-// and former queues, and in formerQueues, which only servers before 0.10.0 need to be told. It
+// and former queues, which the server knows, and also in formerQueues. It
 // leaves out the schedule of [Definition.Scheduled], which deploys create and remove.
 func (d *Definition[In, Out]) Schedules(ctx context.Context, client *Client, formerQueues ...string) iter.Seq2[*Schedule, error] {
 	return func(yield func(*Schedule, error) bool) {
@@ -107,8 +107,7 @@ func (d *Definition[In, Out]) readQueues(ctx context.Context, client *Client) ([
 	own := cmp.Or(d.options.Queue, "default")
 	r := client.newRequest(http.MethodGet, "jobs", object{"queue": own}).on(d.name, "/queues")
 	var answer struct{ Queues []string }
-	// Servers before 0.10.0 lack this route.
-	if err := client.call(ctx, r, &answer); err != nil && !errors.Is(err, Code("NOT_FOUND")) {
+	if err := client.call(ctx, r, &answer); err != nil {
 		return nil, err
 	}
 	return append(answer.Queues, own), nil

@@ -5,7 +5,6 @@ package schedd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"reflect"
@@ -22,7 +21,7 @@ func WaitFor[Value any](ctx context.Context, job *Job, name string, timeout time
 	return waitForSignal[Value](ctx, job, name, object{"signalTimeout": &timeout})
 }
 
-// WaitForUntil is like [WaitFor], but times out at the given time. It needs a cluster of 0.12.0.
+// WaitForUntil is like [WaitFor], but times out at the given time.
 func WaitForUntil[Value any](ctx context.Context, job *Job, name string, until time.Time) (value Value, arrived bool, err error) {
 	if until.IsZero() {
 		// The zero time would be left out of the request. Like any other past time, it times out at once.
@@ -39,9 +38,6 @@ func waitForSignal[Value any](ctx context.Context, job *Job, name string, timeou
 				value, err = decodeStepResult[Value](name, stored.Result)
 			}
 			return err
-		}
-		if !job.steps.acceptsSignals {
-			return errors.New(`signals need a cluster of 0.11.0 or later, after "schedctl cluster finalize"`)
 		}
 		return cmp.Or(job.saveStep(name, timeout), ErrSuspended)
 	})

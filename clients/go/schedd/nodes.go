@@ -139,7 +139,7 @@ func (n *nodes) probe(node int) {
 		return
 	}
 	response.Body.Close()
-	// An older node, or a proxy that does not pass this path on, answers 404.
+	// A proxy that does not pass this path on answers 404.
 	if response.StatusCode < http.StatusInternalServerError {
 		n.mu.Lock()
 		defer n.mu.Unlock()

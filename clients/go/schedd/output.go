@@ -87,12 +87,6 @@ type outputVersion struct{ changes, lines int }
 
 func newOutput() *output { return &output{changed: make(chan struct{}, 1)} }
 
-func newAttemptOutput(acceptsRunningSteps bool) *output {
-	n := newOutput()
-	n.steps.isAccepted = acceptsRunningSteps
-	return n
-}
-
 func (n *output) change(edit func(*output)) {
 	if n == nil {
 		return

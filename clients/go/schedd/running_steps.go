@@ -24,21 +24,15 @@ type stepStart struct {
 }
 
 type runningSteps struct {
-	// isAccepted is false for nodes before 0.11.0, which refuse a report with running steps.
-	isAccepted bool
-	mutex      sync.Mutex
-	starts     []stepStart
+	mutex  sync.Mutex
+	starts []stepStart
 }
 
 // trackStep lists a step until the returned function is called. If the attempt has been stopped by
 // then, the step stays, so that the attempt's outcome names it.
 func (n *output) trackStep(attempt context.Context, name string) (end func()) {
 	r := &n.steps
-	report := time.AfterFunc(stepReportAfter, func() {
-		if r.isAccepted {
-			n.change(func(*output) {})
-		}
-	})
+	report := time.AfterFunc(stepReportAfter, func() { n.change(func(*output) {}) })
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.starts = append(r.starts, stepStart{name, time.Now()})
@@ -56,7 +50,7 @@ func (n *output) trackStep(attempt context.Context, name string) (end func()) {
 func (r *runningSteps) addTo(report *attemptProgress) *attemptProgress {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	if !r.isAccepted || len(r.starts) == 0 {
+	if len(r.starts) == 0 {
 		return report
 	}
 	if report == nil {

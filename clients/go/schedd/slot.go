@@ -6,7 +6,6 @@ package schedd
 import (
 	"context"
 	"maps"
-	"strings"
 	"sync"
 	"time"
 )
@@ -75,11 +74,8 @@ func (a *attempt) sendReport(r *request, isSuccess bool) *Error {
 		if err == nil {
 			return nil
 		}
-		// Nodes before 0.8.0 refuse the field, and the assignment may have come from another node.
-		if err.Code != ErrInvalidArgument || !strings.Contains(err.Message, "next") {
-			if final := tries.backOff(w.reporting, err); final != nil {
-				return final
-			}
+		if final := tries.backOff(w.reporting, err); final != nil {
+			return final
 		}
 	}
 	if a.onReportAlone != nil {

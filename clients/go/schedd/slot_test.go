@@ -1,5 +1,5 @@
 // If a test in here fails, a worker needs two requests for each task of a backlog, or it abandons a
-// task that was leased with a result. The conformance suite has refused results and older nodes.
+// task that was leased with a result. The conformance suite has refused results.
 
 package schedd
 

@@ -46,10 +46,9 @@ type steps struct {
 	grace time.Duration
 	// branchWaitLimit is branchWaitMax, or less if the timeout is short.
 	branchWaitLimit time.Duration
-	// acceptsSequence is false for a cluster before 0.11.0. Each outcome then holds storing while it is sent.
+	// acceptsSequence is false in a cluster at a lower level. It would lose the order of outcomes, or
+	// would send no scope, so that steps of different jobs would share their idempotency keys.
 	acceptsSequence bool
-	acceptsSignals  bool
-	storing         sync.Mutex
 
 	mutex     sync.Mutex
 	order     stepOrder
@@ -140,8 +139,8 @@ func (j *Job) answerStep(ctx context.Context, given string, kind StepKind, t *ti
 		s.answer(t, err != nil)
 		return err
 	}
-	if refusal, ok := errors.AsType[*Error](err); ok {
-		err = cmp.Or(convertRefusal(given, refusal), err)
+	if refusal, ok := errors.AsType[*Error](err); ok && isNeverValidStep(refusal) {
+		err = newStepError(given, invalidStepType, refusal.Message)
 	}
 	if err != ErrSuspended {
 		_ = s.stop(err)
@@ -163,8 +162,8 @@ func (j *Job) checkSteps(name string, t *ticket) error {
 		return newStepError(name, invalidStepType, "it is inside another step; move it out of that one")
 	case name == "" || len(name) > stepNameBytesMax || !utf8.ValidString(name):
 		return newStepError(fmt.Sprintf("%q", name), invalidStepType, fmt.Sprintf("its name must have 1 to %d bytes", stepNameBytesMax))
-	case j.steps.scope == "":
-		return errors.New(`steps need a cluster of 0.10.0 or later, after "schedctl cluster finalize"`)
+	case !j.steps.acceptsSequence:
+		return errors.New(`steps need a cluster of 0.12.0 or later: upgrade all nodes, then run "schedctl cluster finalize"`)
 	case t.branch.isNested:
 		// A nested function or enqueue repeats nothing by itself, so programs with one keep working.
 		j.Log().Warn("the step " + name + " is inside another step; move it out of that one")
@@ -447,18 +446,6 @@ func findRule(err error) string {
 
 // An operator can fix these fields, for example by creating a queue, so they are retried.
 var fixableStepField = regexp.MustCompile(`^task\.(queue|target|callbacks|payload)\b`)
-
-// convertRefusal replaces a refusal that no retry would change, and explains that of an older node.
-// It returns nil for any other.
-func convertRefusal(name string, refusal *Error) error {
-	if slices.ContainsFunc(refusal.Violations, func(one Violation) bool { return one.Field == "signalUntil" }) {
-		return errors.New(`WaitForUntil needs a cluster of 0.12.0 or later, after "schedctl cluster finalize"`)
-	}
-	if isNeverValidStep(refusal) {
-		return newStepError(name, invalidStepType, refusal.Message)
-	}
-	return nil
-}
 
 func isNeverValidStep(refusal *Error) bool {
 	if rule := findRule(refusal); rule != "" {

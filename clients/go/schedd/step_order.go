@@ -83,19 +83,10 @@ func (o *stepOrder) wakeUntil(position float64) {
 }
 
 // store gives an outcome its place in the order, and calls send with the fields. It adds that place to
-// them, since concurrent calls may overtake each other. An older cluster gets one at a time instead.
+// them, since concurrent calls may overtake each other.
 func (s *steps) store(t *ticket, fields object, send func(object) error) error {
 	// Every outcome gets a number, because a goroutine may take its first step during the call.
-	if s.acceptsSequence {
-		fields["sequence"] = s.placeLast(t) + 1
-		return send(fields)
-	}
-	if !s.isOrdered() {
-		return send(fields)
-	}
-	s.storing.Lock()
-	defer s.storing.Unlock()
-	defer s.placeLast(t)
+	fields["sequence"] = s.placeLast(t) + 1
 	return send(fields)
 }
 

@@ -1,4 +1,4 @@
-// If this fails, an input that 0.6.0 accepted is refused, or changes without a warning.
+// If this fails, a job that is not strict refuses an input, or changes it without a warning.
 
 package schedd
 

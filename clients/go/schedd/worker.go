@@ -12,7 +12,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -110,10 +109,6 @@ type Worker struct {
 	runsBatches bool
 	// overdueCount is the number of handlers that keep running although their context has ended.
 	overdueCount atomic.Int32
-	// hasOlderNodes means that a node has refused overdueCount, as nodes before 0.6.0 do.
-	hasOlderNodes atomic.Bool
-	// timeoutsRefusedAt is when a node last refused reportsTimeouts, as those before 0.7.0 do.
-	timeoutsRefusedAt atomic.Pointer[time.Time]
 
 	// A stopping worker ends these stages in order. It stops leasing tasks, ends the handlers'
 	// contexts, stops waiting for the handlers, and finally stops sending reports.
@@ -290,7 +285,7 @@ func (w *Worker) takeSlots() int {
 			hasSlot = true
 		case <-w.leasing.Done():
 		case <-time.After(leaseWait):
-			if w.overdueCount.Load() > 0 && !w.hasOlderNodes.Load() {
+			if w.overdueCount.Load() > 0 {
 				return noTasks
 			}
 		}
@@ -320,17 +315,13 @@ type poll struct {
 func (w *Worker) buildPoll(p poll) *request {
 	fields := object{
 		"workerId": w.config.ID, "queues": w.config.Queues, "labels": w.config.Labels,
-		"maxTasks": p.count, "wait": p.wait, "leaseTtl": w.config.LeaseTTL,
+		"maxTasks": p.count, "wait": p.wait, "leaseTtl": w.config.LeaseTTL, "reportsTimeouts": true,
 	}
 	if w.config.Handlers["*"] == nil {
 		fields["handlers"] = slices.Sorted(maps.Keys(w.config.Handlers))
 	}
-	if count := w.overdueCount.Load(); count > 0 && !w.hasOlderNodes.Load() {
+	if count := w.overdueCount.Load(); count > 0 {
 		fields["overdueCount"] = count
-	}
-	// After a minute, the nodes that refused the field may have been upgraded.
-	if refusedAt := w.timeoutsRefusedAt.Load(); refusedAt == nil || time.Since(*refusedAt) > time.Minute {
-		fields["reportsTimeouts"] = true
 	}
 	r := w.client.newRequest(http.MethodPost, "tasks:lease", fields, WithRequestID(p.requestID))
 	r.wait = p.wait
@@ -341,8 +332,6 @@ func (w *Worker) buildPoll(p poll) *request {
 // node then also returns tasks whose earlier response was lost. sentAt is when the last try began.
 func (w *Worker) lease(ctx context.Context, p poll) (_ []assignment, sentAt time.Time, _ error) {
 	r := w.buildPoll(p)
-	reportsTimeouts := r.fields["reportsTimeouts"] != nil
-	reportsOverdue := r.fields["overdueCount"] != nil || p.count == noTasks
 	tries := w.client.newTries()
 	for {
 		var answer struct {
@@ -363,15 +352,8 @@ func (w *Worker) lease(ctx context.Context, p poll) (_ []assignment, sentAt time
 			return answer.Assignments, tries.sentAt, nil
 		case w.leasing.Err() != nil:
 			return nil, sentAt, nil
-		case err.Code == ErrInvalidArgument && reportsTimeouts && strings.Contains(err.Message, "reportsTimeouts"):
-			now := time.Now()
-			w.timeoutsRefusedAt.Store(&now)
-			return w.lease(ctx, p)
 		case err.TryAgain == TryAgainNo && p.isFirst:
 			return nil, sentAt, err
-		case err.Code == ErrInvalidArgument && reportsOverdue:
-			w.hasOlderNodes.Store(true)
-			return nil, sentAt, nil
 		}
 		if w.outage.record(err) {
 			w.config.OnError(fmt.Errorf("asking for tasks: %w", err))

@@ -606,7 +606,7 @@ class WorkersTest(unittest.TestCase):
     def test_a_job_never_passes_for_another_with_the_same_id_or_key(self) -> None:
         mail = self.app.job(name="letter")(lambda: "mailed")
         invoice = self.app.job(name="invoice")(lambda: "invoiced")
-        # The server does not know these jobs yet, as one before 0.7.0 never does.
+        # The server does not know these jobs yet.
         first = mail.using(queue="default", task_id="order-6", if_exists="keep").enqueue()
         with self.assertRaisesRegex(SchedulerError, "TASK_EXISTS.*letter"):
             invoice.using(queue="default", task_id="order-6", if_exists="keep").enqueue()

@@ -94,7 +94,7 @@ def test_leases_and_timeouts_follow_real_time(schedd):
 def test_tests_share_a_server_and_fail_with_their_jobs(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    starts = count_starts(pytester, monkeypatch, "")
+    starts = count_starts(pytester, monkeypatch)
     strict = JOBS.replace('App("shop")', 'App("shop", defaults={"strict": True})')
     pytester.makepyfile(strict + TESTS)
     result = run(pytester)
@@ -113,22 +113,15 @@ def test_passes_with_a_warning(schedd):
     with pytest.raises(SchedulerError, match="DEADLINE_EXCEEDED"):
         handle.result("300ms")
 
-@pytest.mark.parametrize("timeout", [None, "2s"])
-def test_catches_it_from_result(schedd, timeout):
+def test_catches_it_from_a_result_that_would_never_come(schedd):
     handle = look_up.enqueue("c")
     schedd.advance()
     with pytest.raises(KeyError):
-        handle.result(timeout)
+        handle.result()
 
-def test_catches_it_from_advance(schedd):
+def test_does_not_get_it_from_advance(schedd):
     look_up.enqueue("d")
-    with pytest.raises(KeyError, match="d"):
-        schedd.advance()
-
-@pytest.mark.parametrize("key", ["a", "e"])
-def test_fails_without_the_expected_exception(schedd, key):
-    look_up.enqueue(key)
-    with pytest.raises(ValueError):
+    with pytest.raises(KeyError):
         schedd.advance()
 """
 
@@ -136,29 +129,25 @@ def test_fails_without_the_expected_exception(schedd, key):
 def test_a_job_that_is_not_strict_only_warns(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(JOBS + LENIENT_TESTS)
     result = run(pytester)
-    result.assert_outcomes(passed=4, failed=2, warnings=1)
+    result.assert_outcomes(passed=2, failed=1, warnings=2)
     result.stdout.fnmatch_lines(["*DID NOT RAISE*", "*the job look_up has raised KeyError('b')*"])
     run(pytester, "-o", "schedd_allow_errors=false", "-k", "a_warning").assert_outcomes(failed=1)
 
 
-def test_an_older_suite_with_an_older_server(
-    pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    starts = count_starts(pytester, monkeypatch, '[ "$1" = --stdin ] && exit 2')
+def test_the_configuration_can_allow_all_errors(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(JOBS + "def test_a(schedd): look_up.enqueue('b'); schedd.advance()")
-    run(pytester, "-o", "schedd_allow_errors=true").assert_outcomes(passed=1)
-    assert starts.read_text().startswith("--stdin\n--start-time=")
+    run(pytester, "-o", "schedd_allow_errors=true").assert_outcomes(passed=1, warnings=0)
 
 
 def run(pytester: pytest.Pytester, *flags: str) -> pytest.RunResult:
     return pytester.runpytest_subprocess("-p", "schedd.pytest_plugin", *flags, timeout=120)
 
 
-def count_starts(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch, check: str) -> Path:
+def count_starts(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Wraps the server in a script that notes each start in the returned file."""
     script, starts = pytester.path / "server", pytester.path / "starts"
     real = os.environ["SCHEDD_TESTING_BIN"]
-    script.write_text(f'#!/bin/sh\necho "$1" >>{starts}\n{check}\nexec {real} "$@"\n')
+    script.write_text(f'#!/bin/sh\necho "$1" >>{starts}\nexec {real} "$@"\n')
     script.chmod(0o755)
     monkeypatch.setenv("SCHEDD_TESTING_BIN", str(script))
     return starts

@@ -1,27 +1,29 @@
-"""If this breaks, a node before 0.8.0 retries a task for ever, or counts a snooze as a failure."""
+"""If this breaks, a refused outcome leaves its lease to expire, and the work runs again."""
 
 import unittest
+from datetime import timedelta
 
-from schedd._outcomes import Outcome, build_snooze, convert_error_to_outcome
-from schedd._worker.fallback import choose_fallback
-from schedd._worker.suspects import build_suspect_snooze
-
-
-def simplify(outcome: Outcome) -> Outcome:
-    fallback = choose_fallback(outcome, "no such field")
-    assert fallback is not None
-    return fallback.outcome
+from schedd._outcomes import Outcome, build_failure, build_snooze
+from schedd._worker.fallback import FALLBACKS_MAX, choose_fallback
 
 
-class OlderNodeTest(unittest.TestCase):
-    def test_a_lost_lease_becomes_an_ordinary_failure(self) -> None:
-        lost = convert_error_to_outcome(ValueError("aborted"), "LEASE_LOST")
-        self.assertTrue(lost.fields["failed"]["leaseLost"])
-        ordinary = convert_error_to_outcome(ValueError("aborted"), None)
-        self.assertEqual(simplify(lost).fields, ordinary.fields)
+def list_fallbacks(outcome: Outcome) -> list[tuple[str, timedelta | None]]:
+    """Returns the verb and the wait of each report that follows, if a node refuses them all."""
+    reports = []
+    while fallback := choose_fallback(outcome, "it is invalid"):
+        outcome = fallback.outcome
+        reports.append((outcome.verb, outcome.wait))
+        assert len(reports) <= FALLBACKS_MAX
+    return reports
 
-    def test_a_suspect_gets_a_plain_snooze(self) -> None:
-        outcome = build_suspect_snooze()
-        self.assertTrue(outcome.fields["snoozed"]["keepAge"])
-        assert outcome.wait is not None
-        self.assertEqual(simplify(outcome).fields, build_snooze(outcome.wait, False).fields)
+
+class FallbackTest(unittest.TestCase):
+    def test_a_snooze_is_shortened_before_it_becomes_a_failure(self) -> None:
+        year = timedelta(days=366)
+        reports = list_fallbacks(build_snooze(timedelta(days=400), False))
+        self.assertEqual(reports, [("snooze", year), ("fail", year)])
+
+    def test_a_failure_keeps_as_much_of_its_wait_as_a_node_accepts(self) -> None:
+        failed, year = {"message": "no", "errorType": "Busy"}, timedelta(days=366)
+        reports = list_fallbacks(build_failure(failed, timedelta.max))
+        self.assertEqual(reports, [("fail", year), ("fail", year)])

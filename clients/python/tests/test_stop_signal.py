@@ -2,7 +2,6 @@
 
 import asyncio
 import unittest
-from datetime import timedelta
 
 from schedd import AsyncClient, Batch, WorkerTask, models
 from schedd._clock import monotonic
@@ -25,7 +24,7 @@ async def time_out_batch(*, looks: bool) -> list[tuple[str, bool]]:
     threads = HandlerThreads()
     collector = Collector(Batch(handle, size=2, wait="1h"), threads)
     handlers = Handlers({"*": collector}, threads, lambda *_: None)
-    given = Assignment(models.Task(), models.InFlightAttempt(), overrun_limit=timedelta(minutes=5))
+    given = Assignment(models.Task(), models.InFlightAttempt())
     outcomes = await asyncio.gather(*(run_attempt(handlers, WorkerTask(given)) for _ in range(2)))
     threads.close()
     return [(outcome.verb, outcome.is_accepted_late) for outcome in outcomes]

@@ -1,4 +1,4 @@
-"""If this fails, a call that 0.6.0 accepted is refused, or changes a value without a warning."""
+"""If this fails, a job that is not strict refuses a call, or changes a value without a warning."""
 
 import importlib.util
 import json

@@ -92,7 +92,7 @@ class Nodes:
     def _probe(self, endpoint: Endpoint) -> None:
         request = format_request("GET", "/servingz", {"host": str(endpoint)}, b"")
         with contextlib.closing(Transport(self.tls)) as transport, contextlib.suppress(NoAnswer):
-            # An older node, or a proxy that does not pass this path on, answers 404.
+            # A proxy that does not pass this path on answers 404.
             if transport.exchange(endpoint, request, monotonic() + PROBE_SECONDS_MAX).status < 500:
                 self._avoided.pop(endpoint, None)
 

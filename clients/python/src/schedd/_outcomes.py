@@ -141,18 +141,12 @@ def convert_error_to_outcome(
         # The most useful lines of a traceback come last, so its beginning is cut off.
         "stack": truncate_text(stack[::-1], STACK_BYTES_MAX)[::-1],
         "permanent": isinstance(error, NonRetryableError) or (verdict is not None and not cause),
-        # These fields are omitted instead of false, because older nodes refuse them.
         "unreadable": verdict == "unreadable" or None,
         "interrupted": cause == "WORKER_STOPPED" or None,
         "leaseLost": cause == "LEASE_LOST" or None,
         "timedOut": cause == "TIMED_OUT" or None,
     }
     return build_failure(failed, delay)
-
-
-def build_timeout_outcome() -> Outcome:
-    """Builds the report for a handler that is still running after the attempt's timeout."""
-    return Outcome("fail", {"failed": {"message": _ABORT_MESSAGES["TIMED_OUT"], "timedOut": True}})
 
 
 def build_abandoned_outcome(lease_ttl: timedelta) -> Outcome:

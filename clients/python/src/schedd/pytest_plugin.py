@@ -1,6 +1,5 @@
 """Provides the pytest fixture `schedd`. pytest loads this module automatically."""
 
-import contextlib
 import sys
 import warnings
 from collections.abc import Iterator
@@ -8,7 +7,6 @@ from typing import Any
 
 import pytest
 
-from schedd._errors import SchedulerError
 from schedd._jobs.app import all_apps
 from schedd._testing.job_errors import JobErrors
 from schedd.testing import TestCluster, TestServer
@@ -73,41 +71,9 @@ def schedd_fixture(
             cluster.run(app)
         if cluster._errors.can_fail_test():
             _clusters[request.node.nodeid] = cluster
-        with _offer_to_raises(cluster._errors):
-            yield cluster
+        yield cluster
         _clusters.pop(request.node.nodeid, None)
         _warn_of_unseen(cluster._errors)
-
-
-@contextlib.contextmanager
-def _offer_to_raises(errors: JobErrors) -> Iterator[None]:
-    """Lets a `pytest.raises` block that would otherwise fail catch the exception of a job.
-
-    Suites for 0.6.0 expect `advance` to pass over such an exception, while suites for 0.7.0 catch
-    it with `pytest.raises`. Only the block itself can tell the two apart.
-    """
-    block_class: Any = type(pytest.raises(Exception))
-    leave = block_class.__exit__
-
-    def leave_with_job_error(block: Any, kind: Any, error: Any, traceback: Any) -> Any:
-        __tracebackhide__ = True
-        if error is not None and leave(block, kind, error, traceback):
-            return True
-        # `result` times out if the job's retry waits for the clock.
-        has_timed_out = isinstance(error, SchedulerError) and error.code == "DEADLINE_EXCEEDED"
-        if error is not None and not has_timed_out:
-            return False
-        try:
-            errors.raise_unseen(from_any_job=True)
-        except Exception as raised:
-            if leave(block, type(raised), raised, raised.__traceback__):
-                return True
-            raise
-        return error is None and leave(block, None, None, None)
-
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(block_class, "__exit__", leave_with_job_error)
-        yield
 
 
 def _warn_of_unseen(errors: JobErrors) -> None:

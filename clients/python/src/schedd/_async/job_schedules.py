@@ -50,13 +50,7 @@ class AsyncJobSchedules:
         """Asks for the job's queues, which include those that a deploy has moved it out of."""
         calls = self._schedules._calls
         path = calls.path(f"jobs/{escape_id('name', self._job)}/queues")
-        try:
-            answer = await calls.read(path, {"application": application})
-        except SchedulerError as error:
-            # Servers before 0.10.0 lack this route.
-            if error.code != "NOT_FOUND":
-                raise
-            return ()
+        answer = await calls.read(path, {"application": application})
         return tuple(answer.get("queues", ()))
 
     async def _read_and_check_owner(self, schedule_id: str) -> Schedule | None:

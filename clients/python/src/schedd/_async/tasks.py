@@ -170,10 +170,9 @@ class AsyncTasks:
         if timeless and changes.get("at") is None and changes.get("delay") is None:
             raise invalid_argument(timeless[0], "is None: give a time, leave it out, or call run")
         task = encode_task(TaskChanges, changes)
-        # Nodes before 0.9.0 refuse the field, even if it is false.
-        renewal = {"newIdempotencyKey": True} if new_idempotency_key else {}
-        mask = None if renewal and not task else build_update_mask(task)
-        body = {"task": {**task, "etag": etag}, "updateMask": mask, **renewal}
+        mask = None if new_idempotency_key and not task else build_update_mask(task)
+        body: Json = {"task": {**task, "etag": etag}, "updateMask": mask}
+        body["newIdempotencyKey"] = new_idempotency_key
         answer = await self._calls.write(self._path(task_id), body, request_id, "PATCH")
         return decode(TaskChange, answer)
 

@@ -12,12 +12,12 @@ from typing import TYPE_CHECKING, Any, Protocol, Unpack, cast, overload
 from schedd import _celery_names
 from schedd._async.awaited import AsyncAwaitedJobs
 from schedd._durations import Duration, parse_duration
-from schedd._errors import SchedulerError, invalid_argument
+from schedd._errors import invalid_argument
 from schedd._fields import QueueFields, TaskFields
 from schedd._inputs import encode_task
 from schedd._jobs.calls import JobFailed
 from schedd._jobs.chained_input import CHAINED, fetch_input
-from schedd._jobs.declaration import Declaration, is_refusal_of_jobs
+from schedd._jobs.declaration import Declaration
 from schedd._jobs.generated_options import QueueOptions
 from schedd._jobs.groups import All, Member
 from schedd._jobs.handlers import JobHandlers, Surroundings
@@ -273,13 +273,7 @@ class App(Producer):
     def declare(self) -> None:
         """Updates the cluster's jobs, queues and schedules to match the code, as a worker does."""
         declaration, calls = self._build_declaration(), self.client._calls
-        try:
-            answer = calls.call(declaration.call(calls.settings.namespace))
-        except SchedulerError as error:
-            if not is_refusal_of_jobs(error):
-                raise
-            answer = calls.call(declaration.call(calls.settings.namespace, with_jobs=False))
-        declaration.read(answer)
+        declaration.read(calls.call(declaration.call(calls.settings.namespace)))
 
     def work(self, *, declare: bool = True, **options: Unpack[WorkerOptions]) -> None:
         """Declares the application, and runs its jobs until SIGTERM or Ctrl-C."""

@@ -11,25 +11,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from schedd._callbacks import get_logger
-from schedd._errors import SchedulerError, parse_status
+from schedd._errors import parse_status
 from schedd._fields import QueueFields, ScheduleFields
 from schedd._inputs import encode_queue, encode_schedule
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, without_unset
 
-OLDER_CLUSTER_TEXT = (
-    "the cluster stores jobs only after its upgrade to 0.7.0 is finalized. Until then a task has "
-    "only the policy that its producer gives it, and a deferred change needs another declare"
-)
-
 logger = get_logger("schedd.app")
-
-
-def is_refusal_of_jobs(error: SchedulerError) -> bool:
-    """Returns whether a node before 0.7.0 has refused the field `jobs`, which it does not know."""
-    return any(
-        one.field == "jobs" and "no such field" in one.description for one in error.violations
-    )
 
 
 class Declaration:
@@ -57,17 +45,15 @@ class Declaration:
         """The worker's labels, from which the server learns which revisions are still running."""
         self._logged: set[str] = set()
 
-    def call(self, namespace: str, *, with_jobs: bool = True) -> Call:
+    def call(self, namespace: str) -> Call:
         """Builds the call. It is idempotent, so it is retried like a read."""
         application = escape_id("name", self._name, ":declare")
         path = f"/v1/namespaces/{escape_id('namespace', namespace)}/applications/{application}"
         fields = {"revision": self._revision, "resources": self._resources}
-        return Call("POST", path, {**fields, "jobs": self._jobs if with_jobs else None})
+        return Call("POST", path, {**fields, "jobs": self._jobs})
 
     def read(self, answer: Json) -> None:
         """Logs the changes. Raises the first error, unless it concerns a deletion."""
-        if not answer.get("knowsJobs"):
-            self._log_once(logging.INFO, OLDER_CLUSTER_TEXT)
         errors = []
         for change in answer.get("changes", ()):
             for warning in change.get("warnings", ()):

@@ -4,7 +4,6 @@ import contextlib
 import functools
 import inspect
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from dataclasses import replace
 from datetime import timedelta
 from typing import Any, NamedTuple
 
@@ -13,7 +12,6 @@ from schedd._callbacks import get_logger
 from schedd._dedupe import dedupe
 from schedd._errors import invalid_argument
 from schedd._jobs.failures import call_failure_handler
-from schedd._jobs.input_form import CONTENT_TYPE_PREFIX, JSON
 from schedd._jobs.job import Definition
 from schedd._jobs.middleware import Around, Invoker, JobRun, Middleware, forbids_retry
 from schedd._jobs.producer import Producer
@@ -182,9 +180,6 @@ class JobHandlers:
                 self._has_warned = True
                 text = "task %s was enqueued without the failure handler of %s, which will not run"
                 logger.warning(text, task.task_id, job.name)
-        # Servers before 0.8.0 do not remove the form themselves.
-        if task.record.content_type.startswith(CONTENT_TYPE_PREFIX):
-            task.record = replace(task.record, content_type=JSON)
         try:
             yield task._input
             self._check_form(task)

@@ -1,7 +1,5 @@
 """Defines Job, a function that can be enqueued and scheduled with its own arguments."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import functools

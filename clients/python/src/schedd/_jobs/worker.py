@@ -5,13 +5,12 @@ It declares them before its first poll, and then about once a minute.
 
 import asyncio
 import contextlib
-import functools
 import random
 from collections.abc import Mapping
 
 from schedd._callbacks import get_logger
 from schedd._errors import SchedulerError
-from schedd._jobs.declaration import Declaration, is_refusal_of_jobs
+from schedd._jobs.declaration import Declaration
 from schedd._jobs.running_apps import RunningJobs, register_running
 from schedd._retries import Retries
 from schedd._sync.client import Client
@@ -110,7 +109,7 @@ class AppWorker(AsyncWorker):
                         await self._stop_requested.wait()
 
     async def _keep_declaring(self) -> None:
-        """Repeats the declaration, as clusters before 0.7.0 do not apply deferred changes."""
+        """Repeats the declaration, so that a resource that was deleted by mistake comes back."""
         while True:
             await asyncio.sleep(random.uniform(*DECLARE_SECONDS))
             try:
@@ -122,11 +121,5 @@ class AppWorker(AsyncWorker):
         if self._declaration is None:
             return
         calls = self._context.calls
-        build_call = functools.partial(self._declaration.call, calls.settings.namespace)
-        try:
-            answer = await calls.call(build_call(), retries)
-        except SchedulerError as error:
-            if not is_refusal_of_jobs(error):
-                raise
-            answer = await calls.call(build_call(with_jobs=False), retries)
+        answer = await calls.call(self._declaration.call(calls.settings.namespace), retries)
         self._declaration.read(answer)

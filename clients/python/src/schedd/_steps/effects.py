@@ -53,7 +53,6 @@ class Pause(NamedTuple):
     """Waits until the step's signal is set, or for this long."""
 
     seconds: float | None = None
-    precedes_request: bool = False
 
 
 class Settle(NamedTuple):

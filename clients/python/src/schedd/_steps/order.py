@@ -16,7 +16,7 @@ SETTLE_SECONDS_MAX = 0.05
 
 
 class StepOrder:
-    def __init__(self, journal: StepJournal, grace_seconds: float, accepts_sequence: bool) -> None:
+    def __init__(self, journal: StepJournal, grace_seconds: float) -> None:
         self.lock = threading.RLock()
         self.grace_seconds = grace_seconds
         self.may_have_branches = False
@@ -24,7 +24,6 @@ class StepOrder:
         self.has_threads = False
         self.last_taker: object = None
         self._journal = journal
-        self._accepts_sequence = accepts_sequence
         self._turn = 0
         self._settled_turn = -1
         self._open_count = 0
@@ -37,7 +36,6 @@ class StepOrder:
         self._start_patience_seconds = grace_seconds / 4
         self._starter: Ticket | None = None
         self._queue: list[Ticket] = []
-        self._storing: list[Ticket] = []
 
     def note_thread(self) -> None:
         """Records that the job takes steps in a thread of its own, which may have siblings."""
@@ -83,28 +81,9 @@ class StepOrder:
 
     def store(self, ticket: Ticket, request: Request) -> Plan:
         """Sends an outcome with its place in the order, since calls may overtake each other."""
-        if not self._accepts_sequence:
-            return (yield from self._store_alone(ticket, request))
         self._place_last(ticket)
         fields = {**request.fields, "sequence": int(ticket.position) + 1}
         return (yield Request(request.verb, fields))
-
-    def _store_alone(self, ticket: Ticket, request: Request) -> Plan:
-        """A cluster before 0.11.0 keeps the order only if it gets one outcome at a time."""
-        self._storing.append(ticket)
-        try:
-            while self.may_pause(ticket):
-                ticket.signal.clear()
-                if self._storing[0] is ticket:
-                    break
-                yield Pause(precedes_request=True)
-            return (yield request)
-        finally:
-            with self.lock:
-                self._place_last(ticket)
-                self._storing.remove(ticket)
-                if self._storing:
-                    self._storing[0].signal.set()
 
     def _place_last(self, ticket: Ticket) -> None:
         with self.lock:

@@ -56,7 +56,7 @@ class StepPlans:
         self._journal = StepJournal(task._assignment.steps)
         timeout = task.record.attempt_timeout or timedelta.max
         grace_seconds = min(GRACE_SECONDS_MAX, timeout.total_seconds() / 4)
-        self.order = StepOrder(self._journal, grace_seconds, task._assignment.accepts_step_sequence)
+        self.order = StepOrder(self._journal, grace_seconds)
         self.flow = StepFlow(self.order, task)
 
     def take(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
@@ -134,9 +134,6 @@ class StepPlans:
         if stored is not None:
             # A wait that has timed out is stored without a result.
             return codec.load(parse_json(stored.result.encode()), "") if stored.result else None
-        if not self._task._assignment.accepts_signal_waits:
-            when = 'after "schedctl cluster finalize"'
-            raise RuntimeError(f"signals need a cluster of 0.11.0 or later, {when}")
         field = "signalUntil" if isinstance(timeout, datetime) else "signalTimeout"
         yield Request("saveStep", {"name": name, field: _encode_wait_end(timeout, "timeout")})
         raise StepPending
@@ -203,7 +200,7 @@ class StepPlans:
             why = f"its result does not fit: {error}; {fix}"
             raise self.flow.stop(InvalidStep(given, why)) from None
         except SchedulerError as error:
-            raise self.flow.stop(convert_refusal(given, error)) from None
+            raise self.flow.stop(_convert_refusal(given, error)) from None
         except (Exception, AttemptAborted) as error:
             raise self.flow.stop(error) from None
 
@@ -212,9 +209,11 @@ class StepPlans:
             raise InvalidStep(name, "a job with once has no steps; call such a job from a step")
         if self._task.record.delivery_guarantee == "AT_MOST_ONCE":
             raise InvalidStep(name, "an at-most-once job has no steps; call such a job from a step")
-        if not self._task._assignment.step_scope:
-            when = 'after "schedctl cluster finalize"'
-            raise RuntimeError(f"steps need a cluster of 0.10.0 or later, {when}")
+        # A cluster at a lower level would lose the order of outcomes, or would send no scope, so
+        # that steps of different jobs would share their idempotency keys.
+        if not self._task._assignment.accepts_step_sequence:
+            fix = 'upgrade all nodes, then run "schedctl cluster finalize"'
+            raise RuntimeError(f"steps need a cluster of 0.12.0 or later: {fix}")
 
     def _save_failure(self, name: str, error: Exception, report: Callable[..., Plan]) -> Plan:
         """Stores the failure of a step's function, and returns what the step raises."""
@@ -289,13 +288,8 @@ def _build_enqueue_request(name: str, job: object, *, awaits_result: bool) -> Re
     return Request("enqueueStep", {"name": name, "task": task, "awaitsResult": awaits_result})
 
 
-def convert_refusal(name: str, error: SchedulerError) -> Exception:
-    """Replaces a refusal that no retry would change, and explains that of an older node."""
-    if any(one.field == "signalUntil" for one in error.violations):
-        when = 'after "schedctl cluster finalize"'
-        return RuntimeError(
-            f"a time as a wait's timeout needs a cluster of 0.12.0 or later, {when}"
-        )
+def _convert_refusal(name: str, error: SchedulerError) -> Exception:
+    """Replaces a refusal that no retry would change."""
     return InvalidStep(name, error.message) if _is_never_valid(error) else error
 
 

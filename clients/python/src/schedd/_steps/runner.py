@@ -21,7 +21,7 @@ from schedd._jobs.producer import Producer
 from schedd._outcomes import Suspension
 from schedd._raised import unwrap_frozen
 from schedd._retries import escape_id
-from schedd._steps.effects import Effect, LoopSignal, Pause, Plan, Request, Settle, Work
+from schedd._steps.effects import Effect, LoopSignal, Plan, Request, Settle, Work
 from schedd._steps.errors import InvalidStep, StepPending
 from schedd._steps.plans import Act, StepPlans
 from schedd._steps.tickets import Branch, Ticket
@@ -237,10 +237,7 @@ class StepRunner:
         try:
             while (effect := run.advance()) is not None:
                 with run:
-                    is_storing = isinstance(effect, Request) or (
-                        isinstance(effect, Pause) and effect.precedes_request
-                    )
-                    if is_storing and self._has_other_tasks:
+                    if isinstance(effect, Request) and self._has_other_tasks:
                         doing = asyncio.ensure_future(self._ado(effect, ticket))
                         deferred = await self._outlast_cancels(doing) or deferred
                         run.value = doing.result()

@@ -80,9 +80,7 @@ class DeadLetters:
     ) -> Operation:
         """Deletes all matching dead letters, or only those whose work a rerun has done."""
         body: Json = {"options": {"dryRun": dry_run, "maxAffected": max_affected}}
-        # Nodes before 0.10.0 refuse the field, even if it is false.
-        if only_settled:
-            body["onlySettled"] = True
+        body["onlySettled"] = only_settled
         return _start_operation(self._calls, "deadLetters:purge", where, body, request_id)
 
     def _path(self, task_id: str) -> str:

@@ -6,11 +6,7 @@ import os
 import shutil
 import subprocess
 import sysconfig
-from collections.abc import Mapping, Sequence
-
-# The exit code of a program that does not know a flag, as versions before 0.7.0 do `--stdin`.
-USAGE_EXIT = 2
-_FLAGS = {"startTime": "--start-time", "attemptWait": "--attempt-wait"}
+from collections.abc import Mapping
 
 
 class TestServer:
@@ -23,7 +19,6 @@ class TestServer:
 
     def __init__(self) -> None:
         self._process: subprocess.Popen[str] | None = None
-        self._is_older = False
         self._is_busy = False
 
     def close(self) -> None:
@@ -58,24 +53,18 @@ class TestServer:
         self._is_busy = False
 
     def _request_cluster(self, options: Mapping[str, str]) -> str:
-        if self._is_older:
-            process = self._start([f"{_FLAGS[key]}={one}" for key, one in options.items()])
-        else:
-            is_alive = self._process is not None and self._process.poll() is None
-            process = self._process if self._process and is_alive else self._start(["--stdin"])
-            with contextlib.suppress(BrokenPipeError):
-                print(json.dumps(options), file=process.stdin, flush=True)
+        is_alive = self._process is not None and self._process.poll() is None
+        process = self._process if self._process and is_alive else self._start()
+        with contextlib.suppress(BrokenPipeError):
+            print(json.dumps(options), file=process.stdin, flush=True)
         if line := process.stdout and process.stdout.readline():
             return line
-        if process.wait() == USAGE_EXIT and not self._is_older:
-            self._is_older = True
-            return self._request_cluster(options)
         raise RuntimeError("schedd-testing has not started: see its standard error")
 
-    def _start(self, flags: Sequence[str]) -> subprocess.Popen[str]:
+    def _start(self) -> subprocess.Popen[str]:
         self.close()
         pipe = subprocess.PIPE
-        command = [_find_program(), *flags]
+        command = [_find_program(), "--stdin"]
         self._process = subprocess.Popen(command, stdin=pipe, stdout=pipe, encoding="utf-8")
         return self._process
 

@@ -21,7 +21,6 @@ from schedd._outcomes import (
     AttemptAborted,
     Outcome,
     build_abandoned_outcome,
-    build_timeout_outcome,
 )
 from schedd._retries import Call, escape_id
 from schedd._wire import Json
@@ -44,9 +43,6 @@ HEARTBEAT_SECONDS_MIN = 1.0
 # A handler is aborted this share of the lease before the lease expires, so that it has time to
 # stop.
 MARGIN_SHARE = 0.1
-# A node before 0.6.0 does not enforce attempt timeouts. The worker reports the timeout if the
-# handler is still running this long after it.
-TIMEOUT_GRACE_SECONDS = 0.25
 # A handler that is still running this long after an abort is reported as overdue.
 OVERDUE_SECONDS = 5
 
@@ -113,7 +109,7 @@ class WorkerAttempt:
         # reported to free the task's slot in the queue's limits.
         self._is_cancelled = False
         self._send_success: SendSuccess | None = None
-        # This is set once a node has heard that the worker is stopping, or has refused to hear it.
+        # This is set once a node has heard that the worker is stopping.
         self._has_announced_stop = False
         self.is_overdue = False
         self.reporting_since = math.inf
@@ -168,7 +164,7 @@ class WorkerAttempt:
             keeping.cancel()
             # A handler that outlives its attempt occupies its worker slot until it ends.
             if not self._handling.done():
-                await self._wait_for_handler(self._handling, None)
+                await self._wait_for_handler(self._handling)
         finally:
             for pending in (keeping, self._alarm, self._overdue_alarm):
                 if pending is not None:
@@ -270,14 +266,6 @@ class WorkerAttempt:
             fields = {"progress": update.json, "stopping": stopping or None}
             answer = await self._send("heartbeat", fields, None)
         except SchedulerError as error:
-            if error.code == "INVALID_ARGUMENT" and stopping:
-                # Nodes before 0.8.0 refuse the field.
-                self._has_announced_stop = True
-                await self._heartbeat()
-                return
-            if error.code == "INVALID_ARGUMENT" and self._task._output.fall_back_to_text():
-                await self._heartbeat()
-                return
             if error.code not in _ENDED:
                 await self._back_off(error)
                 return
@@ -302,11 +290,8 @@ class WorkerAttempt:
         Returns None if a cancelled task's handler is still running. A report would free the task's
         slot in the queue's limits too early.
         """
-        seconds = self._timeout.ends + TIMEOUT_GRACE_SECONDS - monotonic()
-        # If the cluster allows the handler to overrun its timeout, the cluster also ends the
-        # attempt when that takes too long.
-        is_unbounded = self._task._may_overrun or math.isinf(seconds)
-        await self._wait_for_handler(handling, None if is_unbounded else seconds)
+        # A handler may overrun its timeout. The cluster ends the attempt if that takes too long.
+        await self._wait_for_handler(handling)
         if handling.cancelled():
             # The attempt was aborted before its coroutine started, so the handler was never called.
             return RELEASED
@@ -314,18 +299,11 @@ class WorkerAttempt:
             return handling.result()
         if self._is_cancelled:
             return None
-        lease_ttl = timedelta(seconds=self._context.lease_seconds)
-        return (
-            build_abandoned_outcome(lease_ttl)
-            if self._abandoned.done()
-            else build_timeout_outcome()
-        )
+        return build_abandoned_outcome(timedelta(seconds=self._context.lease_seconds))
 
-    async def _wait_for_handler(
-        self, handling: asyncio.Task[Outcome], seconds: float | None
-    ) -> None:
+    async def _wait_for_handler(self, handling: asyncio.Task[Outcome]) -> None:
         either: list[asyncio.Future[Any]] = [handling, self._abandoned]
-        await asyncio.wait(either, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)
 
     async def _report_end(self, outcome: Outcome) -> None:
         for fallbacks_left in range(FALLBACKS_MAX, -1, -1):
@@ -351,10 +329,6 @@ class WorkerAttempt:
                 await self._send(outcome.verb, outcome.fields, request_id, last)
                 return None
             except SchedulerError as error:
-                if error.code == "INVALID_ARGUMENT" and last is not None:
-                    # Nodes before 0.6.0 refuse `lastProgress`, so send the outcome without it.
-                    last, request_id = None, new_request_id()
-                    continue
                 if error.code == "INVALID_ARGUMENT":
                     return error
                 if error.code in _ENDED:

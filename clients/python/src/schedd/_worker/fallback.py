@@ -9,13 +9,10 @@ from typing import NamedTuple
 from schedd._content import omitted_result
 from schedd._outcomes import Outcome, build_failure, build_snooze, build_success
 
-# The most fallbacks that one outcome can need. A snooze has the longest chain.
-FALLBACKS_MAX = 4
+# The most fallbacks that one outcome can need.
+FALLBACKS_MAX = 2
 SNOOZE_MIN = timedelta(seconds=1)
 WAIT_MAX = timedelta(days=366)
-# Nodes before 0.6.0 refuse a longer `retry_after`, and the fields in NEWER_FIELDS.
-OLDER_RETRY_AFTER_MAX = timedelta(days=7)
-NEWER_FIELDS = ("interrupted", "timedOut")
 
 
 class Fallback(NamedTuple):
@@ -36,9 +33,6 @@ def choose_fallback(outcome: Outcome, why: str) -> Fallback | None:
 def _simplify_snooze(outcome: Outcome, why: str) -> Fallback:
     fields = outcome.fields["snoozed"]
     wait = min(max(outcome.wait or SNOOZE_MIN, SNOOZE_MIN), WAIT_MAX)
-    if fields.get("keepAge"):
-        # Nodes before 0.8.0 refuse this field.
-        return Fallback(build_snooze(wait, False), "its maximum age counts anew")
     if wait != outcome.wait or "until" in fields:
         return Fallback(
             build_snooze(wait, fields["resetAttempts"]), f"it is put off by {_format_wait(wait)}"
@@ -49,23 +43,11 @@ def _simplify_snooze(outcome: Outcome, why: str) -> Fallback:
 
 def _simplify_failure(outcome: Outcome, why: str) -> Fallback | None:
     failed, asked = outcome.fields["failed"], outcome.wait or timedelta()
-    shorter = [most for most in (WAIT_MAX, OLDER_RETRY_AFTER_MAX) if asked > most]
-    if shorter or asked < timedelta():
-        wait = shorter[0] if shorter else timedelta()
+    wait = min(max(asked, timedelta()), WAIT_MAX)
+    if wait != asked:
         change = f"its retry waits {_format_wait(wait)} or its backoff"
         message = f"{failed['message']} ({change}: {why})"
         return Fallback(build_failure({**failed, "message": message}, wait), change)
-    if failed.get("unreadable"):
-        # Nodes before 0.7.0 refuse this field.
-        final = build_failure({**failed, "unreadable": None}, outcome.wait)
-        return Fallback(final, "no other worker is asked to read its payload")
-    if failed.get("leaseLost"):
-        # Nodes before 0.8.0 refuse this field.
-        plain = build_failure({**failed, "leaseLost": None}, outcome.wait)
-        return Fallback(plain, "it counts as an ordinary failure")
-    if any(failed.get(name) for name in NEWER_FIELDS):
-        older = {**failed, **dict.fromkeys(NEWER_FIELDS)}
-        return Fallback(build_failure(older, outcome.wait), "it counts as an ordinary failure")
     if failed.get("errorType"):
         untyped = {**failed, "errorType": None}
         return Fallback(build_failure(untyped, outcome.wait), "its error has no type")

@@ -128,7 +128,7 @@ def _convert_return(task: WorkerTask, result: object) -> Outcome:
     # A run that a later run of its schedule replaces is allowed to return early.
     if seen is not None and seen != "REPLACED":
         raise AttemptAborted(seen)
-    return build_success(encode_result(result), accept_late=task._may_overrun and seen is None)
+    return build_success(encode_result(result), accept_late=seen is None)
 
 
 def _convert_error(handlers: Handlers, task: WorkerTask, error: BaseException) -> Outcome:

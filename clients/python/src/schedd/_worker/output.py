@@ -90,7 +90,6 @@ class AttemptOutput:
         self._line_count = 0
         self._progress: Progress | None = None
         self._sent_progress: Progress | None = None
-        self._is_text_only = False
         self.steps = RunningSteps()
 
     def add_line(self, level: int, message: str) -> None:
@@ -117,8 +116,7 @@ class AttemptOutput:
             progress, lines, line_count = self._progress, list(self._unsent), self._line_count
         done, total, message = progress or Progress()
         fields: Json = {"progress": message}
-        if not self._is_text_only:
-            fields.update(done=done or None, total=total or None, log=lines or None)
+        fields.update(done=done or None, total=total or None, log=lines or None)
         if steps := self.steps.build_report():
             fields["runningSteps"] = steps
         is_empty = progress is None and not fields.get("log") and not steps
@@ -129,16 +127,6 @@ class AttemptOutput:
             self._sent_progress = update.progress
             while self._unsent and self._unsent[0]["lineNumber"] <= update.line_count:
                 self._drop_oldest()
-
-    def fall_back_to_text(self) -> bool:
-        """Stops sending counts and log lines, which nodes before 0.6.0 refuse.
-
-        Returns False if the pending update had none, so they cannot have caused a refusal.
-        """
-        fields = self.build_update().json or {}
-        had_more = any(fields.get(key) for key in ("done", "total", "log"))
-        self._is_text_only |= had_more
-        return had_more
 
     def _drop_oldest(self) -> None:
         self._characters -= len(self._unsent.popleft()["message"])

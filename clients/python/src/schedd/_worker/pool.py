@@ -37,9 +37,6 @@ POLL_SECONDS = 1.5
 FIRST_POLL_SECONDS = 0.001
 PAUSE_SECONDS_FIRST = 0.001
 PAUSE_SECONDS_MAX = 0.25
-# Nodes before 0.7.0 refuse `reportsTimeouts`. The worker sends it again after this long, in case
-# they have been upgraded.
-OLDER_NODE_SECONDS = 60.0
 # A result that no node has accepted for this long gives up its slot. Its shard may be down, and the
 # tasks of the other shards must not wait for that.
 STALLED_SECONDS = 5.0
@@ -94,8 +91,6 @@ class Pool:
         self._is_stopping = False
         self._retries: Retries | None = None
         self._pause = 0.0
-        self._reports_overdue = True
-        self._reports_timeouts_from = -math.inf
 
     def start(self, accepted: asyncio.Future[None], pools: list[Pool]) -> asyncio.Task[None]:
         """Begins to poll. It resolves `accepted` when each of `pools` has ended its first poll."""
@@ -132,7 +127,7 @@ class Pool:
                 await self._wait_for_room(POLL_SECONDS)
                 if self.processes is not None:
                     self.processes.raise_if_never_started()
-                has_news = self._reports_overdue and self._count_overdue()
+                has_news = self._count_overdue() > 0
                 if self._is_stopping or (self._count_free_slots() <= 0 and not has_news):
                     continue
             if poll is None or not poll.may_hold_tasks:
@@ -143,16 +138,9 @@ class Pool:
                 pause = await self._lease(poll)
                 poll, self.is_connected, self._polled_count = None, True, 0
             except SchedulerError as error:
-                if error.code == "INVALID_ARGUMENT" and "reportsTimeouts" in error.message:
-                    self._reports_timeouts_from, poll = monotonic() + OLDER_NODE_SECONDS, None
-                    continue
                 if error.try_again == "no" and not accepted.done():
                     raise
                 assert poll is not None
-                if error.code == "INVALID_ARGUMENT" and poll.call.fields["overdueCount"]:
-                    # Nodes before 0.6.0 refuse `overdueCount`, so stop sending it.
-                    self._reports_overdue, poll = False, None
-                    continue
                 poll.may_hold_tasks |= error.try_again == "sameRequestId"
                 self.is_connected, self.last_failure = False, error
                 self._idle.restart(self)
@@ -202,9 +190,8 @@ class Pool:
         request_id = new_request_id()
         body = {**self._poll_fields, "maxTasks": room, "requestId": request_id}
         body["wait"] = f"{wait}s" if wait else None
-        body["overdueCount"] = (self._reports_overdue and self._count_overdue()) or None
-        if monotonic() >= self._reports_timeouts_from:
-            body["reportsTimeouts"] = True
+        body["overdueCount"] = self._count_overdue() or None
+        body["reportsTimeouts"] = True
         path = self._context.calls.path("tasks:lease")
         return _Poll(Call("POST", path, body, True, request_id, wait))
 
@@ -276,11 +263,9 @@ class Pool:
             answer = await calls.call(both, Retries(self._single_try))
         except SchedulerError as error:
             attempt.reporting_since = since
-            is_invalid = error.code == "INVALID_ARGUMENT"
-            if not is_invalid:
+            if error.code != "INVALID_ARGUMENT":
                 self._occupy(attempt, self._recover_lease(poll, error))
-            # Nodes before 0.8.0 refuse `next`, and the lease may have come from another node.
-            if error.try_again == "no" and not (is_invalid and "next" in error.message):
+            if error.try_again == "no":
                 raise
             await asyncio.sleep(error.retry_after.total_seconds())
             return await calls.call(report)

@@ -15,8 +15,6 @@ class RunningSteps:
     """Steps write from any thread, and the event loop reads. Each access is one dict operation."""
 
     def __init__(self) -> None:
-        self.is_accepted = False
-        """Nodes before 0.11.0 refuse a report with running steps."""
         self._starts: dict[str, float] = {}
         self._announced: set[str] = set()
 
@@ -35,10 +33,10 @@ class RunningSteps:
         latest = monotonic() - REPORT_AFTER_SECONDS
         long = {name for name, start in self._starts.copy().items() if start <= latest}
         has_news, self._announced = not long <= self._announced, long
-        return has_news and self.is_accepted
+        return has_news
 
     def build_report(self) -> list[Json]:
-        starts = self._starts.copy() if self.is_accepted else {}
+        starts = self._starts.copy()
         now = monotonic()
         return [
             {"name": name, "runTime": encode(timedelta, timedelta(seconds=now - start), "run_time")}

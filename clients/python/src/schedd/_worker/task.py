@@ -4,7 +4,6 @@ import threading
 from collections.abc import Callable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
-from datetime import timedelta
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -26,8 +25,6 @@ class Assignment:
     attempt: InFlightAttempt
     idempotency_key: str = ""
     last_attempt: bool = False
-    overrun_limit: timedelta | None = None
-    """This is set if the cluster lets a handler overrun its timeout, and accepts a late success."""
     may_lease_next: bool = False
     input_form: str = ""
     may_ignore_fields: bool = False
@@ -35,9 +32,7 @@ class Assignment:
     """The number of attempts in a row, just before this one, that have lost their worker."""
     steps: Sequence[JobStep] = ()
     step_scope: str = ""
-    accepts_running_steps: bool = False
     accepts_step_sequence: bool = False
-    accepts_signal_waits: bool = False
 
     @property
     def comparable_form(self) -> str:
@@ -107,11 +102,9 @@ class WorkerTask:
         `raise_if_stopping`. If it returns instead, the task is completed.
         """
         self._stop = StopSignal()
-        self._may_overrun = bool(assignment.overrun_limit)
         self.progress: str | None = None
         """The latest text of `report_progress`."""
         self._output = output or AttemptOutput()
-        self._output.steps.is_accepted = assignment.accepts_running_steps
         # This is the job's payload. For a step of a chain, it is replaced by the previous result.
         self._input = assignment.task.payload
         self._has_input = True

@@ -141,8 +141,8 @@ class DjangoApp(App):
         return super()._build_worker(*args, **kwargs)
 
     def _choose_time_zone(self, job: str) -> str | None:
-        # Django's zone cannot be the default, because that would move the schedules of projects
-        # that were written for 0.6.0.
+        # Django's zone cannot be the default, because that would move the existing schedules of
+        # projects that name no zone.
         is_surprising = not self._time_zone and settings.TIME_ZONE not in (None, "UTC", "Etc/UTC")
         if is_surprising and not self._has_warned_of_zone:
             self._has_warned_of_zone = True

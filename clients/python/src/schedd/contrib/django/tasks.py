@@ -2,7 +2,7 @@
 
 Each task that a worker is sure to import is a job of its own, such as `shop:shop.tasks.send_mail`.
 A worker only gets the jobs that it names at its start, so any other task goes through one shared
-job, which imports it on demand. Clients before 0.7.0 enqueue all tasks as that job.
+job, which imports it on demand.
 """
 
 import contextlib

@@ -17,7 +17,7 @@ from schedd._sync.calls import Calls
 from schedd._wire import Json, without_unset
 from schedd.contrib.django._eager.records import Members, Record
 from schedd.contrib.django._eager.runs import Run
-from schedd.contrib.django._eager.steps import save_created_task, save_step
+from schedd.contrib.django._eager.steps import note_sequence, save_created_task, save_step
 
 # A development server runs for days, so older tasks are forgotten once they have ended.
 TASKS_KEPT_MAX = 10_000
@@ -102,6 +102,7 @@ class EagerCluster:
         run = Run(self._app, self._store)
         run.finish(created)
         save_created_task(record, fields["name"], created, is_call=is_call)
+        note_sequence(record, fields)
         # A call's failure goes to the calling job. That of an enqueued job must not fail it.
         record.enqueued_errors += [] if is_call else run.errors
         return {"taskId": created.task_id}

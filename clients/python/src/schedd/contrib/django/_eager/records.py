@@ -45,6 +45,8 @@ class Record:
         self.handler: str = task.get("target", {}).get("worker", {}).get("handler", "")
         self.attempts: list[Json] = []
         self.steps: dict[str, Json] = {}
+        self.sequences: dict[str, float] = {}
+        """The sequence numbers of the steps that the present pass has stored, by their names."""
         self.enqueued_errors: list[Exception] = []
         """The exceptions that have ended the jobs which its steps enqueued."""
         self.awaited: Members | None = None

@@ -3,14 +3,16 @@
 import base64
 import json
 from collections.abc import Callable
+from dataclasses import replace
 
 from schedd import App, RetryAfter
+from schedd._jobs.input_form import CONTENT_TYPE_PREFIX, JSON
 from schedd._wire import Json, decode, without_unset
 from schedd._worker.options import FAILURE_SUFFIX
 from schedd._worker.task import Assignment, WorkerTask
 from schedd.contrib.django._eager.attempts import run_eagerly
 from schedd.contrib.django._eager.records import Members, Record, format_now
-from schedd.contrib.django._eager.steps import count_ended_steps, fail_retrying_steps
+from schedd.contrib.django._eager.steps import count_ended_steps, fail_retrying_steps, sort_steps
 from schedd.models import InFlightAttempt, JobStep, RetryPolicy, Task
 
 # Retries and snoozes do not wait, so a job that waits for a later time would never end.
@@ -96,11 +98,14 @@ class Run:
         record.task.setdefault("startTime", format_now())
         record.task.update(state="TASK_STATE_RUNNING", attemptCount=number, inFlightAttempt=attempt)
         task = decode(Task, record.to_json())
+        if task.content_type.startswith(CONTENT_TYPE_PREFIX):
+            task = replace(task, content_type=JSON)
+        sort_steps(record)
         flight, key = decode(InFlightAttempt, attempt), record.task_id
         steps = [decode(JobStep, one) for one in record.steps.values()]
         scope = f"{key} {task.create_time}"
         assignment = Assignment(
-            task, flight, key, is_last, steps=steps, step_scope=scope, accepts_signal_waits=True
+            task, flight, key, is_last, steps=steps, step_scope=scope, accepts_step_sequence=True
         )
         return WorkerTask(assignment)
 

@@ -1,6 +1,7 @@
 """Stores the steps of a job in eager mode, where sleeps end and signals time out at once."""
 
 import base64
+import math
 
 from schedd._wire import Json
 from schedd.contrib.django._eager.records import Record
@@ -16,6 +17,7 @@ def save_step(record: Record, fields: Json) -> None:
     kind = "STEP_KIND_SIGNAL" if is_signal else "STEP_KIND_SLEEP"
     step = record.steps.setdefault(name, {"name": name, "kind": kind})
     step["state"] = COMPLETED
+    note_sequence(record, fields)
     if failure or "result" in fields:
         step.update(kind="STEP_KIND_RUN", attemptCount=step.get("attemptCount", 0) + 1)
         step.update(result=fields.get("result"), log=step.get("log", []) + fields["log"])
@@ -36,6 +38,18 @@ def save_created_task(record: Record, name: str, created: Record, *, is_call: bo
     elif is_call:
         step["result"] = base64.b64decode(created.task["result"]["data"]).decode(errors="replace")
     record.steps[name] = step
+
+
+def note_sequence(record: Record, fields: Json) -> None:
+    """A wait has no sequence number, because it ends after the pass that has begun it."""
+    record.sequences[fields["name"]] = fields.get("sequence", math.inf)
+
+
+def sort_steps(record: Record) -> None:
+    """Puts the last pass's steps into the order of their answers, which a replay has to repeat."""
+    for name in sorted(record.sequences, key=lambda name: record.sequences[name]):
+        record.steps[name] = record.steps.pop(name)
+    record.sequences.clear()
 
 
 def count_ended_steps(record: Record) -> int:
