@@ -47,6 +47,9 @@ type Error struct {
 type Violation struct {
 	Field       string
 	Description string
+	// Reason is a code for programs. It is "QUEUE_NOT_FOUND" for a missing queue, and otherwise
+	// empty. A server of 0.12.0 never sets it.
+	Reason string
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("schedd: %s: %s", string(e.Code), e.Message) }
@@ -63,7 +66,7 @@ func invalid(field, description string) *Error {
 		Code:       ErrInvalidArgument,
 		Message:    field + ": " + description,
 		TryAgain:   TryAgainNo,
-		Violations: []Violation{{field, description}},
+		Violations: []Violation{{Field: field, Description: description}},
 	}
 }
 

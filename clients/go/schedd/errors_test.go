@@ -15,3 +15,10 @@ func TestUnansweredReadIsNotCalledAWrite(t *testing.T) {
 		equal(t, err.accountForEarlierTry(err).Message, want)
 	}
 }
+
+func TestAViolationHasItsReason(t *testing.T) {
+	err := parseError([]byte(`{"error": {"status": "INVALID_ARGUMENT", "details": [{"fieldViolations": [
+		{"field": "task.queue", "description": "is unknown", "reason": "QUEUE_NOT_FOUND"}]}]}}`))
+	equal(t, err.Violations, []Violation{{Field: "task.queue", Description: "is unknown", Reason: "QUEUE_NOT_FOUND"}})
+	equal(t, err.Code, ErrInvalidArgument)
+}

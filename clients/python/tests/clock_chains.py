@@ -230,7 +230,9 @@ class ChainsTest(unittest.TestCase):
         All(job.prepare() for _ in range(2)).next(many.prepare()).enqueue()
         self.assertEqual(len(list(new.client.tasks.list(queues=["single"]))), 2)
         self.assertEqual(new.client.queues.get("single").labels["team"], "a")
-        self.assertRaisesRegex(SchedulerError, "no queue", job.using(queue="misspelt").enqueue)
+        with self.assertRaisesRegex(SchedulerError, "no queue") as raised:
+            job.using(queue="misspelt").enqueue()
+        self.assertEqual([one.reason for one in raised.exception.violations], ["QUEUE_NOT_FOUND"])
         with self.assertLogs("schedd.app") as logs:
             new.declare()
         self.assertRegex("\n".join(logs.output), "updated? queue single")

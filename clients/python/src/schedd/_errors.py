@@ -15,6 +15,8 @@ class FieldViolation:
 
     field: str
     description: str
+    reason: str = ""
+    """A code for programs. It is `QUEUE_NOT_FOUND` for a missing queue, and otherwise empty."""
 
 
 @dataclass(eq=False)
@@ -84,7 +86,9 @@ def parse_status(status: Mapping[str, Any]) -> SchedulerError:
             error.retry_after = timedelta(seconds=float(detail["retryDelay"][:-1]))
         elif kind == "BadRequest":
             error.violations = [
-                FieldViolation(one.get("field", ""), one.get("description", ""))
+                FieldViolation(
+                    one.get("field", ""), one.get("description", ""), one.get("reason", "")
+                )
                 for one in detail.get("fieldViolations", ())
             ]
     return error

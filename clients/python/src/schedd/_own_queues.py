@@ -17,8 +17,14 @@ _MISSING = re.compile(r"there is no queue (\S+) in namespace")
 
 
 def find_missing_queues(errors: Iterable[SchedulerError]) -> set[str]:
-    texts = (one.description for error in errors for one in error.violations)
-    return {match[1] for match in map(_MISSING.match, texts) if match}
+    return {name for error in errors for name in _list_missing_queues(error) if name}
+
+
+def _list_missing_queues(error: SchedulerError) -> list[str]:
+    if any(one.reason == "QUEUE_NOT_FOUND" for one in error.violations):
+        return error.metadata.get("missing_queues", "").split(",")
+    # A server of 0.12.0 sends no reason, so only its words tell.
+    return [match[1] for one in error.violations if (match := _MISSING.match(one.description))]
 
 
 def encode_own_queue(application: str, queue_id: str, fields: QueueFields) -> Json:
