@@ -100,6 +100,7 @@ export function packServerWheel(target: Target, commands: readonly string[]): st
       'Summary: The schedd task scheduler, for development and tests',
       'License-Expression: MIT',
       'License-File: LICENSE',
+      'Requires-Python: >=3.15',
       'Description-Content-Type: text/markdown',
       '',
       'This package installs `schedd`, `schedctl` and `schedd-testing`, with their own Node.js.',
