@@ -10,4 +10,12 @@ interface Exceptions {
 }
 
 /** The key is the name of a suite. */
-export const exceptions: Readonly<Record<string, Exceptions>> = {}
+export const exceptions: Readonly<Record<string, Exceptions>> = {
+  python: {
+    dropped: {
+      test_a_job_that_is_not_strict_only_warns:
+        '`pytest.raises` no longer catches the exception of a job that is not strict',
+      test_an_older_suite_with_an_older_server: 'the test server has to be of 0.12.0 or later',
+    },
+  },
+}
