@@ -310,6 +310,24 @@ class Mail(Mail):
             with self.assertRaisesRegex(SchedulerError, "value.to: is required"):
                 job.prepare({})
 
+    @unittest.skipUnless(importlib.util.find_spec("typing_extensions"), "needs typing_extensions")
+    def test_annotations_in_older_spellings(self) -> None:
+        source = """
+from typing import List, Optional, Union
+from uuid import UUID
+from typing_extensions import NotRequired, ReadOnly, TypedDict
+class Mail(TypedDict):
+    to: ReadOnly[Optional[UUID]]
+    cc: NotRequired[List[Union[int, UUID]]]
+@app.job
+def take(value: Optional[Mail]) -> None: ...
+"""
+        job = define_job(source)
+        for value in (None, {"to": None}, {"to": ID, "cc": [1, ID]}):
+            self.assertEqual(decode_arguments(job, encode_payload(job, value)), {"value": value})
+        with self.assertRaisesRegex(SchedulerError, "value.to: is required"):
+            job.prepare({})
+
     def test_the_schema_describes_the_payload(self) -> None:
         @App("test").job
         def mail(to: UUID, plan: Plan | None, *, lines: tuple[Line, ...] = ()) -> None: ...
