@@ -171,8 +171,8 @@ class AsyncHandle[R]:
 
     def _check_job(self, task: Task) -> Task:
         """Refuses the task of another job, whose outcome must never pass for this job's."""
-        if job_name_of(task) != self._signature._name:
-            raise _build_clash("FAILED_PRECONDITION", task, self._signature._name)
+        if job_name_of(task) != self._signature.name:
+            raise _build_clash("FAILED_PRECONDITION", task, self._signature.name)
         return task
 
     async def _wait_until_ended(self, ends: float) -> Task:

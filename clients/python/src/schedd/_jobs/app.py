@@ -319,7 +319,7 @@ class App(Producer):
         job = self._jobs.get(handler_name_of(task))
         if (
             job
-            and not job._definition.signature._parameters
+            and not job._definition.signature.parameters
             and task.record.content_type == CHAINED
             # A step with a form was written for a version of this job that does have parameters.
             and not task._assignment.comparable_form

@@ -315,14 +315,14 @@ class Job[**P, R]:
 
     def _build_step(self, named: Mapping[str, object], previous: str) -> dict[str, Any]:
         signature = self._definition.signature
-        free = (one for key, one in signature._parameters.items() if key not in named)
+        free = (one for key, one in signature.parameters.items() if key not in named)
         into = next((one.name for one in free if one.kind not in _VARIADIC), None)
         if into is None:
             return self._build_task(signature.name_arguments((), named))
         if callable(self._options.get("concurrency_key")):
             why = "is computed from arguments that a step gets only later: give a string with using"
             raise invalid_argument("concurrency_key", why)
-        if signature._takes_list and not named:
+        if signature.takes_list and not named:
             payload = encode_reference(previous, None, {})
         else:
             bound = signature.encode_payload(signature.name_arguments((), named), missing=into)

@@ -69,20 +69,20 @@ class Signature:
         self.strictness = Strictness(name, strict)
         self.sends_defaults = False
         """Is set if the worker may be in another language. See `unset_fields.py`."""
-        self._name = name
+        self.name = name
         self._function = function
-        self._takes_list = is_batch or is_digest
+        self.takes_list = is_batch or is_digest
         self._returns_list = is_batch
         whole = _read_signature(function)
         self._signature = _drop_parameters(whole, injected)
         self._after_injected = _list_after_injected(whole, injected)
         self._decorator_advice = DECORATOR_ADVICE if hasattr(function, "__wrapped__") else ""
-        self._parameters = self._signature.parameters
-        kinds = {one.kind: key for key, one in self._parameters.items()}
+        self.parameters = self._signature.parameters
+        kinds = {one.kind: key for key, one in self.parameters.items()}
         self._var_positional = kinds.get(inspect.Parameter.VAR_POSITIONAL)
         self._var_keyword = kinds.get(inspect.Parameter.VAR_KEYWORD)
         is_variadic = self._var_positional or self._var_keyword
-        if self._takes_list and (len(self._parameters) != 1 or is_variadic):
+        if self.takes_list and (len(self.parameters) != 1 or is_variadic):
             raise TypeError(f"job {name}: it needs one parameter, the list of its items")
         self._has_warned = False
         # These codecs only check the annotations, and are not kept. An annotation may name a class
@@ -102,12 +102,12 @@ class Signature:
 
     def _build_codecs(self) -> Codecs:
         hints = resolve_annotations(self._function)
-        if self._takes_list:
+        if self.takes_list:
             lists = [key for key in hints if key != "return" or self._returns_list]
             hints.update({key: _find_item_type(hints[key]) for key in lists})
-        codecs = {key: self._build_codec(key, hints.get(key, Any)) for key in self._parameters}
+        codecs = {key: self._build_codec(key, hints.get(key, Any)) for key in self.parameters}
         result = self._build_codec("return", hints.get("return", Any))
-        if self._takes_list:
+        if self.takes_list:
             (item,) = codecs.values()
             return Codecs(item, result, lambda _: item)
         others = codecs.pop(self._var_keyword or "", None)
@@ -122,7 +122,7 @@ class Signature:
         return Codecs(build_input(None), result, build_input)
 
     def _is_needed(self, key: str) -> bool:
-        return self._parameters[key].default is inspect.Parameter.empty
+        return self.parameters[key].default is inspect.Parameter.empty
 
     def _build_codec(self, key: str, hint: Any) -> Codec:
         try:
@@ -130,9 +130,9 @@ class Signature:
         except TypeError as error:
             if key == "return" or self._is_needed(key):
                 advice = "" if key == "return" else self._decorator_advice
-                raise TypeError(f"job {self._name}: {key}: {error}{advice}") from None
+                raise TypeError(f"job {self.name}: {key}: {error}{advice}") from None
             # A parameter such as a callback can still be used in direct calls of the function.
-            return _build_refusing_codec(str(error), self._parameters[key].default is None)
+            return _build_refusing_codec(str(error), self.parameters[key].default is None)
 
     def build_input_schema(self) -> Json | None:
         """Returns the JSON Schema of a payload, or None if a type cannot be described."""
@@ -152,22 +152,22 @@ class Signature:
         self, args: Sequence[object], kwargs: Mapping[str, object]
     ) -> dict[str, object]:
         by_position = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
-        names = [key for key, one in self._parameters.items() if one.kind in by_position]
+        names = [key for key, one in self.parameters.items() if one.kind in by_position]
         named = dict(zip(names, args, strict=False))
         if len(args) > len(names):
             if self._var_positional is None:
-                why = f"the job {self._name} takes {len(names)} by position, not {len(args)}"
+                why = f"the job {self.name} takes {len(names)} by position, not {len(args)}"
                 raise invalid_argument("arguments", why)
             named[self._var_positional] = args[len(names) :]
         for key in named.keys() & kwargs.keys():
             raise invalid_argument(key, f"is given twice{self._decorator_advice}")
-        for key in kwargs.keys() & self._parameters.keys():
+        for key in kwargs.keys() & self.parameters.keys():
             # Python would put such a keyword into `**kwargs`, but in a payload its name is taken.
-            is_nameless = self._parameters[key].kind == inspect.Parameter.POSITIONAL_ONLY
+            is_nameless = self.parameters[key].kind == inspect.Parameter.POSITIONAL_ONLY
             if key == self._var_positional or (is_nameless and self._var_keyword):
                 raise invalid_argument(key, "cannot be a keyword: give it by position")
-        if self._takes_list and (kwargs or not args):
-            raise invalid_argument("arguments", f"the job {self._name} takes one item, by position")
+        if self.takes_list and (kwargs or not args):
+            raise invalid_argument("arguments", f"the job {self.name} takes one item, by position")
         return {**named, **kwargs}
 
     def encode_payload(self, named: Mapping[str, object], missing: str | None = None) -> bytes:
@@ -176,18 +176,18 @@ class Signature:
         `missing` names a parameter that need not be given, because a chain supplies it later.
         """
         codec = self._codecs.input if missing is None else self._codecs.build_input(missing)
-        value = next(iter(named.values())) if self._takes_list else named
-        whole = "item" if self._takes_list else "arguments"
+        value = next(iter(named.values())) if self.takes_list else named
+        whole = "item" if self.takes_list else "arguments"
         try:
             data, payload = self._dump(codec, value, "INPUT_CHANGES", whole)
         except TypeMismatch as mismatch:
-            is_missing = mismatch.path in self._parameters and mismatch.path not in named
+            is_missing = mismatch.path in self.parameters and mismatch.path not in named
             why = mismatch.why + (self._decorator_advice if is_missing else "")
             raise invalid_argument(mismatch.path or whole, why) from mismatch.__cause__
         if self.sends_defaults:
             insert_defaults(data)
             payload = serialize_json(data)
-        return payload if self._parameters else b""
+        return payload if self.parameters else b""
 
     def _dump(self, codec: Codec, value: object, code: str, whole: str) -> tuple[Any, bytes]:
         """Returns a value's data and its JSON. Whatever goes wrong is raised as a `TypeMismatch`.
@@ -212,7 +212,7 @@ class Signature:
 
     def _parse_payload(self, payload: bytes) -> Any:
         data = parse_json(payload)
-        if isinstance(data, dict) and not self._takes_list:
+        if isinstance(data, dict) and not self.takes_list:
             remove_defaults(data)
         return data
 
@@ -241,12 +241,12 @@ class Signature:
         """Decodes a payload to the job's arguments, or raises InvalidPayload."""
         try:
             data = self._parse_payload(payload)
-            if self._takes_list:
-                named = dict.fromkeys(self._parameters, self._codecs.input.load(data, ""))
+            if self.takes_list:
+                named = dict.fromkeys(self.parameters, self._codecs.input.load(data, ""))
             else:
                 named = self._codecs.input.load({} if data is None else data, "")
         except (TypeMismatch, RecursionError) as mismatch:
-            raise InvalidPayload(f"{what} does not fit the job {self._name}: {mismatch}") from None
+            raise InvalidPayload(f"{what} does not fit the job {self.name}: {mismatch}") from None
         return self._bind(named)
 
     def decode_raw_arguments(self, payload: bytes) -> inspect.BoundArguments:
@@ -254,16 +254,16 @@ class Signature:
         data = None
         with contextlib.suppress(TypeMismatch):
             data = self._parse_payload(payload)
-        if self._takes_list:
-            return self._bind(dict.fromkeys(self._parameters, data))
+        if self.takes_list:
+            return self._bind(dict.fromkeys(self.parameters, data))
         named = dict(data) if isinstance(data, dict) else {}
         if self._var_positional and not isinstance(named.get(self._var_positional), list):
             named[self._var_positional] = []
-        needed = (key for key in self._parameters if key != self._var_keyword)
+        needed = (key for key in self.parameters if key != self._var_keyword)
         return self._bind({**dict.fromkeys(filter(self._is_needed, needed)), **named})
 
     def _bind(self, named: Mapping[str, Any]) -> inspect.BoundArguments:
-        own = self._parameters.keys() - {self._var_keyword}
+        own = self.parameters.keys() - {self._var_keyword}
         arguments = self._signature.bind_partial()
         arguments.arguments.update({key: one for key, one in named.items() if key in own})
         if self._var_keyword:
@@ -306,7 +306,7 @@ class Signature:
         if not self._has_warned:
             self._has_warned = True
             text = "the job %s has completed, but nobody can read its result: %s"
-            logger.warning(text, self._name, why)
+            logger.warning(text, self.name, why)
 
     def decode_result(self, result: TaskResult | None) -> Any:
         """Decodes a stored result, or raises `TypeMismatch`."""
