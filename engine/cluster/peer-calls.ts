@@ -36,7 +36,6 @@ const wireNames: Readonly<Record<ShardCallName, string>> = {
   events: 'events',
   permits: 'permits',
   requestReport: 'requestReport',
-  allowances: 'allowances',
   awaitWork: 'awaitWork',
   leaseWork: 'leaseWork',
   touchWork: 'touchWork',

@@ -10,7 +10,13 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { afterFailoverMs } from '#engine/dispatch/workers/attempt-timeouts'
 import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
-import { createWork, propose, startSoloMatcher, workDefinition } from '#engine/testing/solo-matcher'
+import {
+  createWork,
+  leaseOffered,
+  propose,
+  startSoloMatcher,
+  workDefinition,
+} from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { limits, type TaskDefinition, type TaskRecord } from '#machine'
 import { type Handler, serve } from '#engine/api/request/methods'
@@ -240,13 +246,10 @@ for (const reportsStops of [true, false]) {
 
 test('ATTEMPT-2: what a worker held before its restart never counts as not begun', async (t) => {
   const shard = await start(t)
-  const { gateway, clock, task, matcher } = shard
+  const { gateway, clock, task } = shard
   await createWork(shard, 'a', { guarantee: 'AT_MOST_ONCE' })
   const { info } = checkHello({ ...wanted, capacity: 1 }, '', clock.wallMs())
-  const interests = [{ namespace: 'default', queue: 'default', handlers: [] }]
-  const order = { sessionId: info.sessionId, nodeId: 1, ttlMs: 600_000, worker: 'w', count: 1 }
-  await matcher.await({ interests, leases: [], after: undefined, waitMs: 20_000 })
-  await matcher.lease({ orders: [{ ...order, interests }] }, 20_000)
+  await leaseOffered(shard, { sessionId: info.sessionId, nodeId: 1, ttlMs: 600_000, worker: 'w' })
   const stream = { send() {}, end() {}, isBacklogged: () => false }
   const worker = new ConnectedWorker(info, { ...stream, nowMs: clock.monotonicMs() })
   // The worker's hello arrives through a node that cannot reach the shard.

@@ -126,9 +126,7 @@ export class Dispatcher {
   }
 
   hasWork(cohort: WorkerCohort): boolean {
-    return cohort
-      .listOffers(this.#options.links())
-      .some(({ count, isUnread }) => count > 0 || isUnread)
+    return cohort.listOffers(this.#options.links()).some(({ count }) => count > 0)
   }
 
   add(taker: Taker, cohort: WorkerCohort): void {

@@ -141,7 +141,7 @@ export class WorkerGateway {
       interests: () => this.dispatcher.listInterests(),
       leases: () => this.revoker.leasesAt(raftGroup),
       onWork: () => this.dispatcher.dispatch(),
-      onGone: (gone) => this.revoker.revokeGone(link, gone),
+      onGone: (gone) => this.revoker.revokeGone(gone),
     })
     this.links.set(raftGroup, link)
     return link

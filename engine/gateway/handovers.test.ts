@@ -8,7 +8,6 @@ import { nextTurn } from '#base/clock'
 import { answerLocally, Router, type ShardRequest } from '#engine/cluster/router'
 import type { Output } from '#engine/kernel/wire-types'
 import { Violations } from '#engine/kernel/violations'
-import type { AwaitWorkAnswer, AwaitWorkRequest } from '#engine/dispatch/workers/work-calls'
 import { createWork, propose, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { ConnectedWorker } from './connected-worker.ts'
@@ -21,8 +20,8 @@ import { formatVersion } from '#engine/api/workers/worker-versions'
 const key = 'default/a'
 const hello = { workerId: 'w', queues: ['default'], leaseTtl: { seconds: '600', nanos: 0 } }
 
-/** Starts a gateway on another node than the leader. `onCall` may answer in the leader's place. */
-async function start(t: TestContext, onCall?: (call: ShardRequest) => AwaitWorkAnswer | void) {
+/** Starts a gateway on another node than the leader. `onCall` sees each of its calls. */
+async function start(t: TestContext, onCall?: (call: ShardRequest) => void) {
   const shard = await startSoloMatcher(t)
   const { clock, local, replica } = shard
   const router = new Router({
@@ -30,7 +29,10 @@ async function start(t: TestContext, onCall?: (call: ShardRequest) => AwaitWorkA
     clock,
     shards: new Map(),
     replicasOf: () => [soloNode],
-    remote: async (_node, _shard, call, ms) => onCall?.(call) ?? answerLocally(local, call, ms),
+    remote: async (_node, _shard, call, ms) => {
+      onCall?.(call)
+      return await answerLocally(local, call, ms)
+    },
   })
   const gateway = new WorkerGateway({
     nodeId: 2,
@@ -62,35 +64,20 @@ test('WORKER-9: a leader does not judge a lease whose grant it has not applied',
   const { shard } = await start(t)
   await createWork(shard, 'a')
   const leases = [1, shard.replica.appliedIndex + 1].map((token) => ({ key, token }))
-  const { gone } = await shard.matcher.await({ interests: [], leases, after: undefined, waitMs: 1 })
+  const poll = { nodeId: 2, interests: [], leases, after: undefined, waitMs: 1 }
+  const { gone } = await shard.matcher.await(poll)
   assert.deepEqual(
     gone.map(({ token }) => token),
     [1],
   )
 })
 
-test('WORKER-9: a job runs once although an older leader calls its lease lost', async (t) => {
-  let hasErred = false
-  const { shard, gateway, assign, listSent } = await start(t, ({ name, request }) => {
-    const [lease] = name === 'awaitWork' ? (request as AwaitWorkRequest).leases : []
-    if (lease === undefined || hasErred) return undefined
-    hasErred = true
-    const gone = [{ ...lease, reason: 'LEASE_LOST', isHeld: false } as const]
-    return { waiting: [], gone, mark: { term: 0, arrivals: 0 } }
-  })
+test('WORKER-9: a lease that the leader has ended is revoked', async (t) => {
+  const { shard, assign, listSent } = await start(t)
   const worker = await assign()
   const { sessionId } = worker.info
-  shard.matcher.notifyRevoked([sessionId])
-  await until(() => hasErred)
-  for (let renewals = 0; renewals < 6; renewals += 1) {
-    worker.doubts.raise(soloRaftGroup, 'answerLost')
-    await gateway.sessions.renew(worker)
-  }
-  const { attemptCount } = shard.replica.machine.readTask(key) ?? {}
-  assert.deepEqual({ sent: listSent(), attemptCount }, { sent: ['assignment'], attemptCount: 1 })
-  // A lease that is really lost is still revoked.
-  await propose(shard, { type: 'CloseSession', sessionId })
   worker.isDraining = true
+  await propose(shard, { type: 'CloseSession', sessionId })
   shard.matcher.notifyRevoked([sessionId])
   await until(() => listSent().includes('revocation'))
 })

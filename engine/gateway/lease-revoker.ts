@@ -8,9 +8,7 @@ import type { AttemptReport } from '#engine/delivery/attempt'
 import type { AwaitWorkAnswer, HeldTask, Stop } from '#engine/dispatch/workers/work-calls'
 import { idOf } from '#machine'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
-import { ShardLink } from './shard-link.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
-import { buildRenewal } from './worker-sessions.ts'
 
 interface LeaseRevokerOptions {
   readonly clock: Clock
@@ -39,38 +37,12 @@ export class LeaseRevoker {
     return found
   }
 
-  async revokeGone(link: ShardLink, gone: AwaitWorkAnswer['gone']): Promise<void> {
-    const checks: Promise<void>[] = []
+  revokeGone(gone: AwaitWorkAnswer['gone']): void {
     for (const worker of this.#options.workers.values()) {
-      const lost: WorkerLease[] = []
       for (const stop of gone) {
         const lease = worker.leases.get(stop.key)
-        if (lease?.token !== stop.token || lease.isReporting) continue
-        if (stop.reason === 'LEASE_LOST') lost.push(lease)
-        else this.revoke(worker, lease, stop)
+        if (lease?.token === stop.token && !lease.isReporting) this.revoke(worker, lease, stop)
       }
-      if (lost.length > 0) checks.push(this.#revokeIfLost(worker, link, lost))
-    }
-    await Promise.all(checks)
-  }
-
-  /**
-   * Confirms through the log that the leases are lost (WORKER-9). Right after a handover, a leader
-   * before 0.8.0 calls every lease lost whose grant it has not applied yet. If we believed it, the
-   * handler would be aborted, and a later renewal would release the lease as never begun. The job
-   * would then run twice and list one attempt.
-   */
-  async #revokeIfLost(
-    worker: ConnectedWorker,
-    link: ShardLink,
-    suspects: readonly WorkerLease[],
-  ): Promise<void> {
-    const { leases } = await link.touch(buildRenewal(worker))
-    const tokens = new Map(leases.map(({ key, token }) => [key, token]))
-    for (const lease of suspects) {
-      const isRunning = worker.leases.get(lease.key) === lease && !lease.isReporting
-      if (isRunning && tokens.get(lease.key) !== lease.token)
-        this.revoke(worker, lease, { reason: 'LEASE_LOST' })
     }
   }
 

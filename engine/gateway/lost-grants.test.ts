@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { answerLocally, Router, type ShardRequest } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
-import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
+import { createWork, leaseOffered, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { soloNode, soloRaftGroup, until } from '#engine/testing/solo-raft-group'
 import { ConnectedWorker } from './connected-worker.ts'
 import { WorkerGateway } from './gateway.ts'
@@ -19,7 +19,7 @@ const noAnswer = new SchedulerError('OUTCOME_UNKNOWN', 'the leader did not answe
 /** Starts a gateway, and a shard with one job. `network.carry` may delay or fail their calls. */
 async function start(t: TestContext) {
   const shard = await startSoloMatcher(t)
-  const { clock, local, replica, matcher } = shard
+  const { clock, local, replica } = shard
   const network = { carry: (_call: ShardRequest): Promise<void> | void => {} }
   const router = new Router({
     self: 2 as NodeId,
@@ -43,8 +43,7 @@ async function start(t: TestContext) {
 
   const grantUnseen = async (): Promise<void> => {
     const session = { sessionId: info.sessionId, nodeId: 2, ttlMs: info.ttlMs }
-    const order = { ...session, worker: 'w', interests: worker.interests, count: 1 }
-    assert.equal((await matcher.lease({ orders: [order] }, 5_000)).tasks.length, 1)
+    assert.equal((await leaseOffered(shard, { ...session, worker: 'w' })).length, 1)
   }
   const keepAlive = async (count: number): Promise<void> => {
     for (let done = 0; done < count; done += 1) await gateway.sessions.renew(worker)

@@ -80,7 +80,7 @@ export interface ShardLinkOptions {
   /** The leases of this shard that connected workers hold. */
   readonly leases: () => readonly HeldTask[]
   readonly onWork: () => void
-  readonly onGone: (gone: AwaitWorkAnswer['gone']) => Promise<void>
+  readonly onGone: (gone: AwaitWorkAnswer['gone']) => void
 }
 
 export function toInterestKey({ namespace, queue, handlers }: Interest): string {
@@ -196,11 +196,11 @@ export class ShardLink {
       if (run !== this.run) return
       this.takeAnnouncement(answer, names, after === undefined)
       after = count % linkLimits.pollsPerFullList === 0 ? undefined : answer.mark
-      if (answer.gone.length > 0) await this.options.onGone(answer.gone)
+      if (answer.gone.length > 0) this.options.onGone(answer.gone)
     }
   }
 
-  private awaitWork(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
+  private awaitWork(request: Omit<AwaitWorkRequest, 'nodeId'>): Promise<AwaitWorkAnswer> {
     const { router, clock, group, nodeId } = this.options
     const deadlineMs = clock.monotonicMs() + request.waitMs + linkLimits.pollMs
     return router.call(group, 'awaitWork', { ...request, nodeId }, deadlineMs)
@@ -211,14 +211,9 @@ export class ShardLink {
     names: readonly string[],
     isComplete = true,
   ): void {
-    const { mark, offers, sessions = [], waiting, gatewayCount } = answer
+    const { mark, sessions, waiting, gatewayCount } = answer
     this.offers.updateSessions(mark, sessions, isComplete)
-    if (offers !== undefined) this.offers.update({ mark, offers }, names, gatewayCount)
-    else
-      this.offers.updateFromOlderLeader(
-        mark,
-        waiting.map((at) => names[at] ?? ''),
-      )
+    this.offers.update(answer, names, gatewayCount)
     if (waiting.length > 0 || this.keptOffers.size > 0) this.options.onWork()
     this.failure = undefined
     this.isAnswering = true
@@ -229,7 +224,6 @@ export class ShardLink {
   async lease(orders: readonly WorkOrder[]): Promise<LeaseWorkAnswer> {
     const { router, clock, group } = this.options
     const interests = [...new Set(orders.flatMap((order) => order.interests))]
-    const before = this.offers.mark
     this.leasesSinceMs = clock.monotonicMs()
     const deadlineMs = this.leasesSinceMs + linkLimits.leaseTimeoutMs
     for (const { sessionId } of orders) this.offers.addSession(sessionId)
@@ -239,9 +233,7 @@ export class ShardLink {
       const answer = await router.trackLeaseRequest(() =>
         router.call(group, 'leaseWork', { orders, interests }, deadlineMs),
       )
-      const { mark, offers } = answer
-      if (mark && offers) this.offers.update({ mark, offers }, interests.map(toInterestKey))
-      else this.guessOffers(orders, answer, before)
+      this.offers.update(answer, interests.map(toInterestKey))
       return answer
     } catch (error) {
       this.fail(error)
@@ -254,25 +246,6 @@ export class ShardLink {
   /** Only the audit calls this, if the link counts a call that the dispatcher does not know. */
   forgetLeaseCall(): void {
     this.leasesSinceMs = undefined
-  }
-
-  /**
-   * A leader before 0.8.0 does not say what it has left. It has nothing for an order that it did
-   * not fill, unless it has announced more since the call began.
-   */
-  private guessOffers(
-    orders: readonly WorkOrder[],
-    answer: LeaseWorkAnswer,
-    before: WorkMark,
-  ): void {
-    const { offers } = this
-    const namesOf = ({ interests }: WorkOrder): string[] => interests.map(toInterestKey)
-    const isShort = ({ sessionId, count }: WorkOrder): boolean =>
-      answer.tasks.filter(({ lease }) => lease?.sessionId === sessionId).length < count
-    offers.updateFromOlderLeader(offers.mark, orders.flatMap(namesOf))
-    if (answer.isCut || offers.mark !== before) return
-    const empty = new Set(orders.filter(isShort).flatMap(namesOf))
-    offers.keepOnly((name) => !empty.has(name))
   }
 
   // ---- touches

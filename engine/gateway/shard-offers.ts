@@ -2,7 +2,6 @@
 // sessions that hold its leases. Announcements arrive with polls and with leases, in any order.
 
 import type { Announcement, Offer, WorkMark } from '#engine/dispatch/workers/work-calls'
-import { apiLimits } from '#proto'
 
 export interface KnownOffer extends Offer {
   readonly shard: number
@@ -34,12 +33,9 @@ export function nameOffer(
 const beforeAll: WorkMark = { term: 0, arrivals: 0 }
 
 export class ShardOffers {
-  /** The mark of the latest announcement. */
-  mark: WorkMark = beforeAll
   readonly #shard: number
   readonly #byInterest = new Map<string, Entry>()
-  /** This is undefined while the leader is older than 0.8.0, and does not name its sessions. */
-  #sessions: Set<number> | undefined = new Set()
+  #sessions = new Set<number>()
   #sessionsMark = beforeAll
 
   constructor(shard: number) {
@@ -52,16 +48,15 @@ export class ShardOffers {
 
   mayHoldLeases(sessionIds: readonly number[]): boolean {
     const known = this.#sessions
-    return known === undefined || (known.size > 0 && sessionIds.some((id) => known.has(id)))
+    return known.size > 0 && sessionIds.some((id) => known.has(id))
   }
 
   addSession(sessionId: number): void {
-    this.#sessions?.add(sessionId)
+    this.#sessions.add(sessionId)
   }
 
   forgetSession(sessionId: number): void {
-    if (this.#sessions === undefined) this.#sessions = new Set()
-    else this.#sessions.delete(sessionId)
+    this.#sessions.delete(sessionId)
   }
 
   /** `names` are the interests of the request, and `gatewayCount` those who were told at once. */
@@ -75,37 +70,13 @@ export class ShardOffers {
       })
       this.#byInterest.set(interest, { mark, offers: known })
     }
-    if (!isBefore(mark, this.mark)) this.mark = mark
   }
 
   /** Adds announced sessions. A complete list replaces the known ones, unless it is outdated. */
   updateSessions(mark: WorkMark, sessions: readonly number[], isComplete: boolean): void {
-    if (this.#sessions === undefined || (isComplete && !isBefore(mark, this.#sessionsMark)))
-      this.#sessions = new Set()
+    if (isComplete && !isBefore(mark, this.#sessionsMark)) this.#sessions = new Set()
     if (!isBefore(mark, this.#sessionsMark)) this.#sessionsMark = mark
     for (const id of sessions) this.#sessions.add(id)
-  }
-
-  /**
-   * A leader before 0.8.0 says only which interests have tasks. Those count as an old queue of
-   * their own, so that they get turns beside any other work.
-   */
-  updateFromOlderLeader(mark: WorkMark, names: readonly string[]): void {
-    const [shard, count] = [this.#shard, apiLimits.leaseTasksMax]
-    const head = {
-      queue: `${shard}`,
-      priority: 0,
-      key: '',
-      weight: 1,
-      dueMs: 0,
-      agingMs: 1,
-      clockMs: 0,
-    }
-    const size = { count, share: count, bytes: apiLimits.payloadBytesMax, isLimited: false }
-    for (const interest of names)
-      this.#byInterest.set(interest, { mark, offers: [{ ...head, ...size, shard, interest }] })
-    this.mark = mark
-    this.#sessions = undefined
   }
 
   keepOnly(isKept: (interest: string) => boolean): void {

@@ -25,7 +25,7 @@ const heldMsMin = 250
 export interface WaitingPollOptions {
   readonly clock: Clock
   /** What the orders have in common. Each is for one task, under one of `sessions`. */
-  readonly order: Omit<WorkOrder, 'sessionId' | 'count'>
+  readonly order: Omit<WorkOrder, 'sessionId' | 'count' | 'picks'>
   readonly sessions: readonly number[]
   /** The monotonic end of the wait. If tasks are on offer then, it goes on until `latestMs`. */
   readonly untilMs: number

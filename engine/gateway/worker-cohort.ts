@@ -2,15 +2,8 @@
 // chooses the offer that its next free slot goes to (dispatch/lanes/turns.ts).
 //
 // A free slot normally goes to the best offer at once. It is held back if a more urgent task is
-// likely to need it in a moment, which three deadlines control. None of them is a timer of its own:
-// the dispatcher asks again every `headStartMs` while a slot is held back.
-//
-//   #defersUntilMs       The end of a head start for tasks of a higher priority (`#defers`).
-//   #awaitsDiskUntilMs   The end of a wait for a leader of 0.9.0 to read a task (`#awaitsDisk`).
-//   #ignoresDiskUntilMs  The end of the rest that follows such a wait, if it was in vain.
-//
-// Each kind of wait is followed by a longer time without it, so neither can starve the cohort. The
-// two kinds are independent, except that the wait for a disk is checked only outside a head start.
+// likely to need it in a moment (`#defers`). That wait has no timer of its own: the dispatcher asks
+// again every `headStartMs` while a slot is held back.
 
 import type { Interest } from '#engine/dispatch/workers/work-calls'
 import { Turns } from '#engine/dispatch/lanes/turns'
@@ -19,8 +12,6 @@ import { type KnownOffer, nameOffer } from './shard-offers.ts'
 
 /** How long a lower priority waits in `#defers`. A lease call usually returns within this time. */
 export const headStartMs = 20
-/** A slot waits this long for a shard's disk. After a wait in vain, none does for a while. */
-const diskWait = { msMax: 1_000, restMs: 10_000 } as const
 
 export interface Choice {
   readonly offer: KnownOffer
@@ -41,8 +32,6 @@ export class WorkerCohort {
   isReady = false
   readonly #turns = new Turns()
   #defersUntilMs: number | undefined
-  #awaitsDiskUntilMs: number | undefined
-  #ignoresDiskUntilMs = -Infinity
 
   constructor(interests: readonly Interest[], version: string) {
     this.interests = interests
@@ -79,29 +68,10 @@ export class WorkerCohort {
     const offer = this.#turns.choose(open)
     if (offer === undefined || !canAsk(offer) || this.#defers(offer, offers, nowMs))
       return undefined
-    if (this.#awaitsDisk(open, offers, nowMs)) return undefined
     const undo = this.#turns.charge(offer, open)
     offer.count -= 1
     offer.share -= 1
     return { offer, undo }
-  }
-
-  /**
-   * Returns whether the slot waits for a task that a leader of version 0.9.0 is still reading. Such
-   * a leader keeps only the front of a backlog in memory. If workers empty that front before it is
-   * refilled, lower priorities would pass the rest. The wait ends when the task is offered. If that
-   * takes a second, the disk is probably stuck, and no slot waits for it for ten seconds.
-   */
-  #awaitsDisk(open: readonly KnownOffer[], offers: readonly KnownOffer[], nowMs: number): boolean {
-    const mayWait = nowMs >= this.#ignoresDiskUntilMs && offers.some(isUnread)
-    const next = mayWait ? this.#turns.choose([...open, ...offers.filter(isUnread)]) : undefined
-    if (next?.isUnread === true && !open.some((one) => isInFrontOf(one, next))) {
-      this.#awaitsDiskUntilMs ??= nowMs + diskWait.msMax
-      if (nowMs < this.#awaitsDiskUntilMs) return true
-      this.#ignoresDiskUntilMs = this.#awaitsDiskUntilMs + diskWait.restMs
-    }
-    this.#awaitsDiskUntilMs = undefined
-    return false
   }
 
   /**
@@ -125,15 +95,4 @@ export class WorkerCohort {
       this.#defersUntilMs = nowMs + headStartMs
     return nowMs < this.#defersUntilMs
   }
-}
-
-function isUnread(offer: KnownOffer): boolean {
-  return offer.isUnread === true
-}
-
-/** Whether the offer may hold the tasks that have to start before the unread ones are read. */
-function isInFrontOf(offer: KnownOffer, unread: KnownOffer): boolean {
-  const { shard, queue, priority, key, turnMs } = offer
-  if (shard !== unread.shard || queue !== unread.queue || priority !== unread.priority) return false
-  return key === unread.key || turnMs !== undefined || unread.turnMs !== undefined
 }

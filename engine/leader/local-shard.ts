@@ -180,10 +180,6 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     return {}
   }
 
-  async allowances(request: RequestOf<'allowances'>): Promise<AnswerOf<'allowances'>> {
-    return this.limiter().answerAllowances(request)
-  }
-
   private limiter(): ShardLimits {
     this.gate.assertIsLeader()
     return defined(this.options.limiter, 'a served shard has limits')

@@ -24,7 +24,6 @@ export function createSoloLimits(
     shardCount: () => 1,
     view,
     isViewCurrent: () => true,
-    allowsPermits: () => true,
     agingMsOf,
     clock,
     due,

@@ -5,10 +5,11 @@ import type { TestContext } from 'node:test'
 import { ExecutorSession } from '#engine/dispatch/executors/executor-session'
 import type { LeaderScheduler } from '#engine/leader/leader-scheduler'
 import { LocalShard } from '#engine/leader/local-shard'
+import type { WorkOrder } from '#engine/dispatch/workers/work-calls'
 import { WorkerMatcher } from '#engine/dispatch/workers/worker-matcher'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { type Command, plainDefinition, type TaskDefinition } from '#machine'
+import { type Command, plainDefinition, type TaskDefinition, type TaskRecord } from '#machine'
 import { buildSoloLeader, noPauses } from './solo-leader.ts'
 import { createSoloLimits } from './solo-limits.ts'
 import { soloRaftGroup, soloNode } from './solo-raft-group.ts'
@@ -117,4 +118,16 @@ export async function propose({ proposer, clock }: SoloShard, command: Command):
     proposer.propose([commandToFields(command)], options, resolve)
   })
   if (error !== undefined) throw error as Error
+}
+
+/** Leases one job of the default queue, as a gateway does once the shard has offered it. */
+export async function leaseOffered(
+  { matcher }: SoloMatcher,
+  order: Pick<WorkOrder, 'sessionId' | 'nodeId' | 'ttlMs' | 'worker'>,
+): Promise<readonly TaskRecord[]> {
+  const interests = [{ namespace: 'default', queue: 'default', handlers: [] }]
+  await matcher.await({ nodeId: order.nodeId, interests, leases: [], after: undefined, waitMs: 0 })
+  const picks = [{ interest: 0, priority: 0, key: '', bytesMax: undefined }]
+  const orders = [{ ...order, interests, picks, count: 1 }]
+  return (await matcher.lease({ orders, interests }, 20_000)).tasks
 }

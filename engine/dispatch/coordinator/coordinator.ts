@@ -15,7 +15,6 @@ import type { LimitView } from '../scopes/limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from './permit-calls.ts'
 import { PermitQueue } from './permit-queue.ts'
 import { ShardAccount } from './shard-account.ts'
-import type { Supply } from './supply.ts'
 import { TokenHold } from './token-hold.ts'
 
 export interface CoordinatorOptions {
@@ -31,7 +30,6 @@ export interface CoordinatorOptions {
   readonly callShard: (shard: RaftGroupId) => Promise<unknown>
   /** This is called when a silent shard's attempts stop counting towards the limits. */
   readonly onGiveUp?: ((shard: RaftGroupId) => void) | undefined
-  readonly createSupply?: (ledger: Ledger, serve: () => void) => Supply
 }
 
 export const refusal: PermitAnswer = {
@@ -65,7 +63,7 @@ export class Coordinator {
   #refill: { readonly timer: Timer; readonly atMs: number } | undefined
 
   constructor(options: CoordinatorOptions) {
-    const { view, clock, shards, createSupply } = options
+    const { view, clock, shards } = options
     const ledger = new Ledger({ ...options, isComplete: () => this.#isComplete })
     this.#options = options
     this.#ledger = ledger
@@ -73,7 +71,6 @@ export class Coordinator {
     const mayHold = shards.length > 1 && clock.expect === undefined
     this.#queue = new PermitQueue(ledger, clock, mayHold ? new TokenHold(view, clock) : undefined)
     for (const shard of shards) this.#accounts.set(shard, new ShardAccount(ledger, this.#queue))
-    if (createSupply !== undefined) ledger.supply = createSupply(ledger, () => this.serve())
   }
 
   stop(): void {
@@ -179,8 +176,7 @@ export class Coordinator {
         this.serve()
       })
     }
-    const refillMs = this.#ledger.supply.replenish?.() ?? this.#ledger.nextRefillMs
-    this.#planRefill(Math.min(refillMs, this.#queue.nextReleaseMs))
+    this.#planRefill(Math.min(this.#ledger.nextRefillMs, this.#queue.nextReleaseMs))
   }
 
   /**

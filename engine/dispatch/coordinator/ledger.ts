@@ -8,7 +8,6 @@
 import { assert } from '#base/assert'
 import type { Clock } from '#base/clock'
 import { Heap, type HeapItem } from '#base/heap'
-import { type SuppliedScope, type Supply, supplyWholeLimits } from './supply.ts'
 import { type BucketStore, isSlow } from './bucket-store.ts'
 import type { LimitKind, LimitScope, LimitView, ScopeLimit } from '../scopes/limit-view.ts'
 import type { ScopeUse } from './permit-calls.ts'
@@ -29,12 +28,12 @@ const prunedPerScope = 3
 const changesPerWriteMax = 1_000
 
 export interface Waiter {
-  /** The number of tasks that wait. */
-  readonly count: number
   wake(): void
 }
 
-interface Balance extends SuppliedScope, HeapItem {
+interface Balance extends ScopeUse, HeapItem {
+  readonly scope: LimitScope
+  readonly bucket: TokenBucket
   /** This is set while something waits. Nothing else may pass it until it has been woken. */
   wait: { kind: LimitKind; readonly waiters: Set<Waiter> } | undefined
   refillAtMs: number
@@ -58,7 +57,6 @@ export interface LedgerOptions {
 }
 
 export class Ledger {
-  supply: Supply
   readonly #options: LedgerOptions
   readonly #balances = new Map<LimitScope, Balance>()
   readonly #refills = new Heap<Balance>((a, b) => a.refillAtMs - b.refillAtMs)
@@ -70,7 +68,6 @@ export class Ledger {
 
   constructor(options: LedgerOptions) {
     this.#options = options
-    this.supply = supplyWholeLimits(options.isComplete)
   }
 
   /** The monotonic time at which `wakeRefilled` has to be called. */
@@ -107,7 +104,7 @@ export class Ledger {
   /** Takes a token and a slot for one permit. */
   take(scope: LimitScope): void {
     this.changeUse(scope, { used: 1, unspent: 1 })
-    this.supply.addTokens(this.#balanceOf(scope), -1, this.#options.view.limitOf(scope))
+    this.#addTokens(this.#balanceOf(scope), -1)
   }
 
   /** Undoes `take`. */
@@ -119,7 +116,7 @@ export class Ledger {
   /** Returns the tokens of unspent permits. `changeUse` must have freed their slots before. */
   refund(scope: LimitScope, count: number): void {
     const balance = this.#balanceOf(scope)
-    this.supply.addTokens(balance, count, this.#options.view.limitOf(scope))
+    this.#addTokens(balance, count)
     if (balance.bucket.isStored) this.#changed.add(scope)
     this.#wake(balance)
   }
@@ -132,7 +129,6 @@ export class Ledger {
     balance.used += change.used
     balance.unspent += change.unspent
     if (balance.used < 0 || balance.unspent < 0) this.#overpaid = scope
-    this.supply.track?.(scope)
     if (balance.wait?.kind === 'concurrency') this.#wake(balance)
   }
 
@@ -141,10 +137,9 @@ export class Ledger {
     while (this.nextRefillMs <= nowMs) this.#wake(this.#refills.first() as Balance)
   }
 
-  /** Checks these scopes again, or all of them. */
-  wakeAll(scopes: Iterable<LimitScope> = this.#balances.keys()): void {
-    for (const scope of scopes) {
-      const balance = this.#balanceOf(scope)
+  /** Checks all scopes again. */
+  wakeAll(): void {
+    for (const balance of this.#balances.values()) {
       this.#followLimit(balance)
       this.#wake(balance)
     }
@@ -188,23 +183,10 @@ export class Ledger {
     return this.#balances.size
   }
 
-  countUsed(scope: LimitScope): number {
-    return this.#balances.get(scope)?.used ?? 0
-  }
-
-  countUnspent(scope: LimitScope): number {
-    return this.#balances.get(scope)?.unspent ?? 0
-  }
-
-  countWaiting(scope: LimitScope): number {
-    const waiters = [...(this.#balances.get(scope)?.wait?.waiters ?? [])]
-    return waiters.reduce((sum, { count }) => sum + count, 0)
-  }
-
   /** Returns the time until a slow rate has earned its next token, and 0 for any other limit. */
   measureWaitMs(scope: LimitScope): number {
     const limit = this.#options.view.limitOf(scope)
-    if (limit === undefined || limit.ratePerSecond >= 1 || !this.supply.fillsBuckets) return 0
+    if (limit === undefined || limit.ratePerSecond >= 1) return 0
     const { bucket, unspent } = this.#balanceOf(scope)
     bucket.refill(limit, this.#options.clock.monotonicMs(), unspent)
     return Math.max(0, ((1 - bucket.tokens) * 1_000) / limit.ratePerSecond)
@@ -236,17 +218,27 @@ export class Ledger {
     for (const [scope, count] of uses) sums.set(scope, (sums.get(scope) ?? 0) + count)
     for (const { scope, used, wait, heapIndex } of this.#balances.values()) {
       assert(used === (sums.get(scope) ?? 0), 'DISPATCH-2: a used slot has a holder', () => scope)
-      const needsRefill = wait?.kind === 'rate' && this.supply.fillsBuckets
+      const needsRefill = wait?.kind === 'rate'
       assert(!needsRefill || heapIndex >= 0, 'DISPATCH-3: an empty bucket refills', () => scope)
     }
   }
 
-  #check(balance: Balance): LimitKind | undefined {
-    const { view, clock } = this.#options
-    const limit = view.limitOf(balance.scope)
+  #check({ scope, used, unspent, bucket }: Balance): LimitKind | undefined {
+    const { view, clock, isComplete } = this.#options
+    const limit = view.limitOf(scope)
     // Either this node or the asking shard's has yet to learn of a changed limit (LIMIT-19).
     if (limit === undefined) return 'concurrency'
-    return this.supply.findBlockingLimit(balance, limit, clock.monotonicMs())
+    if (limit.concurrentMax < Infinity && (used >= limit.concurrentMax || !isComplete()))
+      return 'concurrency'
+    if (limit.ratePerSecond === Infinity) return undefined
+    const nowMs = clock.monotonicMs()
+    bucket.refill(limit, nowMs, unspent)
+    bucket.noteDemand(limit, nowMs)
+    return bucket.countAvailable(limit, nowMs) < 1 ? 'rate' : undefined
+  }
+
+  #addTokens({ scope, bucket }: Balance, count: number): void {
+    if (this.#options.view.limitOf(scope)?.ratePerSecond !== Infinity) bucket.tokens += count
   }
 
   #wake(balance: Balance): void {
@@ -263,7 +255,7 @@ export class Ledger {
     const limit = this.#options.view.limitOf(balance.scope)
     const nowMs = this.#options.clock.monotonicMs()
     balance.bucket.setAwaited(balance.wait?.kind === 'rate', nowMs)
-    if (balance.wait?.kind !== 'rate' || limit === undefined || !this.supply.fillsBuckets) {
+    if (balance.wait?.kind !== 'rate' || limit === undefined) {
       this.#refills.remove(balance)
       return
     }

@@ -7,10 +7,8 @@ import type { Clock } from '#base/clock'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
 import { isTooLateToStart, qualifyQueue, siblingKey, type TaskRecord } from '#machine'
-import { coordinateByNamespace, type Coordination } from '../coordinator/coordination.ts'
+import { createHomeFinder, listShards } from '../coordinator/coordination.ts'
 import type { WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
-import { type AllowanceCall, coordinateByAllowances } from '../old-peers/allowance-client.ts'
-import { AllowanceServer } from '../old-peers/allowance-server.ts'
 import type { BucketStore } from '../coordinator/bucket-store.ts'
 import { Coordinator, type CoordinatorOptions, refusal } from '../coordinator/coordinator.ts'
 import { classifyScope, type LimitScope, type LimitView } from '../scopes/limit-view.ts'
@@ -25,7 +23,6 @@ export interface LimitCalls {
   permits: { readonly request: PermitReport; readonly answer: PermitAnswer }
   /** Asks a shard to call `permits` at the shard `home`. */
   requestReport: { readonly request: { readonly home: RaftGroupId }; readonly answer: object }
-  allowances: AllowanceCall
 }
 
 export interface ShardLimitsOptions {
@@ -34,8 +31,6 @@ export interface ShardLimitsOptions {
   readonly view: LimitView
   /** Returns false after a restart, until `view` has all limits that were set before. */
   readonly isViewCurrent: () => boolean
-  /** Returns whether all nodes know permits. */
-  readonly allowsPermits: () => boolean
   readonly agingMsOf: (namespace: string, queue: string) => number
   readonly clock: Clock
   readonly due: () => DueTasks
@@ -69,10 +64,7 @@ const releasedBehindMax = 100
 interface Leadership {
   readonly term: number
   readonly sinceMs: number
-  readonly allowsPermits: boolean
   readonly permits: Permits
-  readonly coordination: Coordination
-  readonly oldPeers: AllowanceServer | undefined
   coordinator?: Coordinator
 }
 
@@ -103,15 +95,14 @@ export class ShardLimits {
   begin(term: number): void {
     this.askPacer.beginPass(this.#options.due().readyCount > 0)
     const current = this.#leadership
-    const allowsPermits = this.#options.allowsPermits()
-    if (current?.term === term && current.allowsPermits === allowsPermits) {
+    if (current?.term === term) {
       current.permits.planReports()
       current.coordinator?.announceRefill()
       return
     }
     this.follow()
     this.waiting.followMachine()
-    if (this.#options.isViewCurrent()) this.#lead(term, allowsPermits)
+    if (this.#options.isViewCurrent()) this.#lead(term)
   }
 
   follow(): void {
@@ -222,20 +213,12 @@ export class ShardLimits {
     return this.#startCoordinator()?.answer(report) ?? Promise.resolve(refusal)
   }
 
-  /** A shard that still coordinates itself must not tell another that it uses nothing. */
   reportTo(home: RaftGroupId): void {
-    if (this.#leadership?.coordination.shards.includes(home)) this.permits?.reportTo(home)
+    this.permits?.reportTo(home)
   }
 
-  answerAllowances(request: AllowanceCall['request']): AllowanceCall['answer'] {
-    return { allowances: this.#leadership?.oldPeers?.answer(request) ?? [] }
-  }
-
-  #lead(term: number, allowsPermits: boolean): void {
+  #lead(term: number): void {
     const { shard, shardCount, view, clock, due, requestPass, call } = this.#options
-    const coordination = allowsPermits
-      ? coordinateByNamespace(shardCount(), this.#options.buckets)
-      : coordinateByAllowances(this.#options)
     const permits = new Permits({
       shard,
       term,
@@ -243,24 +226,22 @@ export class ShardLimits {
       clock,
       requestPass,
       agingMsOf: this.#options.agingMsOf,
-      homeOf: coordination.homeOf,
+      homeOf: createHomeFinder(shardCount()),
       silences: this.#options.silences ?? new Map(),
       due: due(),
       waiting: this.waiting,
       firstSequence: this.#firstSequence,
       send: (home, report) => call(home, 'permits', report, permitLimits.timeoutMs),
     })
-    const oldPeers = allowsPermits ? undefined : new AllowanceServer(view, clock)
-    const sinceMs = clock.monotonicMs()
-    this.#leadership = { term, sinceMs, allowsPermits, permits, coordination, oldPeers }
+    this.#leadership = { term, sinceMs: clock.monotonicMs(), permits }
   }
 
   /** The first report starts the coordinator. A new leader of a home sends one itself. */
   #startCoordinator(): Coordinator | undefined {
     const leadership = this.#leadership
     if (leadership === undefined || leadership.coordinator) return leadership?.coordinator
-    const { shard, view, clock, call } = this.#options
-    const { term, sinceMs, coordination } = leadership
+    const { shard, shardCount, view, clock, buckets, call } = this.#options
+    const { term, sinceMs } = leadership
     leadership.coordinator = new Coordinator({
       view,
       clock,
@@ -268,7 +249,8 @@ export class ShardLimits {
       sinceMs,
       onGiveUp: this.#options.onGiveUp,
       callShard: (other) => call(other, 'requestReport', { home: shard }, callShardTimeoutMs),
-      ...coordination,
+      shards: listShards(shardCount()),
+      buckets,
     })
     return leadership.coordinator
   }

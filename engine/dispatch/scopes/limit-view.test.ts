@@ -7,7 +7,6 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { LimitView, toHostScope } from './limit-view.ts'
-import { AllowanceServer } from '../old-peers/allowance-server.ts'
 import { Ledger } from '../coordinator/ledger.ts'
 
 const messages = {
@@ -85,13 +84,7 @@ test('a home issues nothing for a limit that it does not know yet (LIMIT-19)', (
   const [store, clock] = [new SoloTable(), new FrozenClock()]
   const view = new LimitView({ table: () => store.table })
   const ledger = new Ledger({ view, clock, sinceMs: 0, term: 1, isComplete: () => true })
-  const server = new AllowanceServer(view, clock)
-  const asks = [{ place: 'n/mail', wanted: 1, used: 0, share: 0 }]
-  const ask = () => [
-    ledger.findBlockingLimit('n/mail'),
-    server.answer({ shard: 1, asks })[0]?.tokens,
-  ]
-  assert.deepEqual(ask(), ['concurrency', 0])
+  assert.equal(ledger.findBlockingLimit('n/mail'), 'concurrency')
   put(store, 'queue', 'n/mail', { rateLimit: { maxDispatchesPerSecond: 5 } })
-  assert.deepEqual(ask(), [undefined, 1])
+  assert.equal(ledger.findBlockingLimit('n/mail'), undefined)
 })

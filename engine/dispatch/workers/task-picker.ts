@@ -3,7 +3,6 @@
 
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { ActivePauses } from '#engine/catalog/active-pauses'
-import type { HeadChooser } from '../old-peers/old-gateways.ts'
 import { isTooLateToStart, joinKey, type RecordLoader } from '#machine'
 import type { ShardLimits } from '../limits/shard-limits.ts'
 import type { MissedStarts } from './missed-starts.ts'
@@ -24,8 +23,6 @@ export interface TaskPickerOptions {
   readonly pauses: Pick<ActivePauses, 'pausedScopeOf'>
   readonly starts: Pick<MissedStarts, 'note'>
   readonly unreadable: UnreadableTasks
-  /** Chooses for an order without picks. */
-  readonly chooseHead: HeadChooser
   readonly asOfMs: number
   /** The approximate size limit for the tasks in the response. The last task may exceed it. */
   readonly bytesMax: number
@@ -44,29 +41,26 @@ export class TaskPicker {
     this.#options = options
   }
 
-  /** True if the call has reached one of its limits, so that more tasks may be waiting. */
-  get isCut(): boolean {
+  /** True if the call has reached one of its limits. */
+  get #isCut(): boolean {
     const isFull = this.#taskCount >= tasksPerLeaseMax || this.#bytes >= this.#options.bytesMax
     return isFull || this.#lookCount >= looksMax
   }
 
   reserve(order: WorkOrder): WaitingTask[] {
-    const picks = order.picks ?? Array.from({ length: order.count }, () => undefined)
-    const tasks = picks.flatMap((pick) => this.#reserveOne(order, pick) ?? [])
+    const tasks = order.picks.flatMap((pick) => this.#reserveOne(order, pick) ?? [])
     if (this.#kept.length > 0) this.passedOver.push(order.sessionId)
     for (const task of this.#kept.splice(0)) this.#options.waiting.putBack(task)
     return tasks
   }
 
-  #reserveOne(order: WorkOrder, pick: WorkPick | undefined): WaitingTask | undefined {
+  #reserveOne(order: WorkOrder, pick: WorkPick): WaitingTask | undefined {
     const { due, waiting, limits, pauses, unreadable, asOfMs } = this.#options
-    for (; !this.isCut; this.#lookCount += 1) {
-      const head = pick
-        ? this.#findHead(order, pick)
-        : this.#options.chooseHead(this.#findLineSets(order.interests), asOfMs)
+    for (; !this.#isCut; this.#lookCount += 1) {
+      const head = this.#findHead(order, pick)
       // With too many fairness keys to name, the shard chooses the key. Each handler's set keeps
       // its own turns, so the chosen key may have an older task under another handler (TURN-4).
-      const isByTurn = pick !== undefined && head?.turnMs !== undefined
+      const isByTurn = head?.turnMs !== undefined
       const oldest = isByTurn ? this.#findHead(order, { ...pick, key: head.key }) : head
       const task = oldest?.line.tasks.first()
       if (task === undefined) return undefined
@@ -87,9 +81,9 @@ export class TaskPicker {
       }
       // A gateway hears of a cancel up to 100 ms late. This shard's next task may be far newer than
       // those of other shards, so the pick stays empty, and the gateway compares the offers again.
-      const offeredMs = pick?.dueMs ?? Infinity
+      const offeredMs = pick.dueMs ?? Infinity
       if (task.dueMs > offeredMs && waiting.wasWithdrawn(offeredMs)) return undefined
-      if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined
+      if (task.bytes > (pick.bytesMax ?? Infinity)) return undefined
       waiting.reserve(task, head?.line)
       const mayPass = this.#kept.length < unreadableLimits.passedOverMax
       if (mayPass && record && unreadable.isKeptFrom(order.version, record, asOfMs)) {

@@ -21,7 +21,7 @@ export interface UnreadableCount {
   readonly count: number
   readonly sinceMs: number
   /** Names a field that a worker would ignore, or is ''. */
-  readonly reason?: string
+  readonly reason: string
 }
 
 export const unreadableLimits = {

@@ -5,7 +5,6 @@
 import { alignWait, type Timer } from '#base/clock'
 import { joinKey } from '#machine'
 import type { WaitingTasks } from '../lines/waiting-tasks.ts'
-import { isOldPoll } from '../old-peers/old-gateways.ts'
 import type { ShardLimits } from '../limits/shard-limits.ts'
 import { findStopReason } from './stop-reasons.ts'
 import {
@@ -189,11 +188,7 @@ export class WorkAnnouncer {
   }
 
   #hasNews(request: AwaitWorkRequest, withDepartures: boolean): boolean {
-    return request.interests.some(
-      (interest) =>
-        this.#hasChanged(interest, request, withDepartures) &&
-        (!isOldPoll(request) || this.listOffers(interest).length > 0),
-    )
+    return request.interests.some((one) => this.#hasChanged(one, request, withDepartures))
   }
 
   /** Without a mark from this Raft term, everything counts as changed. */
@@ -234,7 +229,7 @@ export class WorkAnnouncer {
     return {
       ...announcement,
       waiting,
-      sessions: isOldPoll(request) ? [] : this.#listSessions(request),
+      sessions: this.#listSessions(request),
       gone: this.#findGone(request),
     }
   }

@@ -1,7 +1,7 @@
 // The requests and responses between a worker gateway (engine/gateway/), which is the node that pull
 // workers connect to, and a shard's leader (worker-matcher.ts). A gateway awaits work, leases it,
 // and "touches" it to renew sessions and report progress or results. Property names are a wire
-// format, and old-peers/README.md lists the fields that a peer may not know.
+// format.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { Head } from '#engine/dispatch/lanes/turns'
@@ -52,8 +52,6 @@ export interface Offer extends Head {
   readonly bytes: number
   /** True if that task has yet to ask for a permit, which its limits may refuse. */
   readonly isLimited: boolean
-  /** Only an old peer sends this, with a count of 0, for tasks that it is still reading. */
-  readonly isUnread?: true
 }
 
 /** What a shard has for workers. */
@@ -66,7 +64,7 @@ export interface Announcement {
 /** A long poll. It returns when the work has changed since `after`, or one of the leases ends. */
 export interface AwaitWorkRequest {
   /** The gateway's node. */
-  readonly nodeId?: number
+  readonly nodeId: number
   readonly interests: readonly Interest[]
   /** The leases that the gateway's workers hold. */
   readonly leases: readonly HeldTask[]
@@ -86,9 +84,9 @@ export interface Stop {
   readonly isHeld?: boolean
 }
 
-export interface AwaitWorkAnswer extends Partial<Announcement> {
+export interface AwaitWorkAnswer extends Announcement {
   /** The polling workers' sessions that may hold leases. With `after`, only new ones are named. */
-  readonly sessions?: readonly number[]
+  readonly sessions: readonly number[]
   /** The number of gateways that are told of these tasks at the same time. */
   readonly gatewayCount?: number
   /** Indexes of the requested interests that have waiting work. */
@@ -118,8 +116,8 @@ export interface WorkOrder {
   readonly worker: string
   readonly interests: readonly Interest[]
   readonly count: number
-  /** One pick for each task. Without them, the shard chooses among its own tasks. */
-  readonly picks?: readonly WorkPick[]
+  /** One pick for each task. */
+  readonly picks: readonly WorkPick[]
   /** True if the order is for a polling worker. */
   readonly isPoll?: boolean
   /**
@@ -136,20 +134,18 @@ export interface WorkOrder {
 export interface LeaseWorkRequest {
   readonly orders: readonly WorkOrder[]
   /** The interests whose remaining offers the answer announces. */
-  readonly interests?: readonly Interest[]
+  readonly interests: readonly Interest[]
   /** Lowers the approximate size limit of the response. The last task may exceed it. */
   readonly bytesMax?: number
 }
 
-export interface LeaseWorkAnswer extends Partial<Announcement> {
+export interface LeaseWorkAnswer extends Announcement {
   /** The sessions that were refused a task, because it is kept for workers of another version. */
-  readonly passedOver?: readonly number[]
+  readonly passedOver: readonly number[]
   /** The leased tasks. The session in each task's lease shows which worker it is for. */
   readonly tasks: readonly TaskRecord[]
   /** The keys of the tasks whose worker may ignore the fields that it does not know (JOB-4). */
   readonly waived?: readonly string[]
-  /** True if a size or count limit was reached, so more tasks may be waiting. */
-  readonly isCut: boolean
   /** The shard's replicated clock at the time of the response. */
   readonly clockMs: number
 }
@@ -201,18 +197,13 @@ export interface TouchWorkRequest {
   readonly results: readonly ReportedTask[]
 }
 
-export interface ActiveLease extends HeldTask {
-  /** When the attempt times out (shard time). Only old peers read it. */
-  readonly timeoutAtMs: number
-}
-
 export interface TouchWorkAnswer {
   /** The current task record for each of the request's touches, and then for each result. */
   readonly tasks: readonly (TaskRecord | undefined)[]
   readonly sessions: readonly {
     readonly isAlive: boolean
     readonly ttlMs: number
-    readonly leases: readonly ActiveLease[]
+    readonly leases: readonly HeldTask[]
   }[]
   /**
    * Whether each touch's lease was valid. `results` says the same for results, and is also true for

@@ -14,7 +14,12 @@ import type { AttemptReport } from '#engine/delivery/attempt'
 import { Violations } from '#engine/kernel/violations'
 import { attemptToWire, leaseToWire } from '#engine/shard/task-output'
 import { until } from '#engine/testing/solo-raft-group'
-import { createWork, type SoloMatcher, startSoloMatcher } from '#engine/testing/solo-matcher'
+import {
+  createWork,
+  leaseOffered,
+  type SoloMatcher,
+  startSoloMatcher,
+} from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
 import { workerSessionsFrom } from './work-calls.ts'
@@ -25,9 +30,8 @@ const order = {
   nodeId: 1,
   ttlMs: 10_000,
   worker: 'w',
-  interests,
-  count: 10,
 }
+const poll = { nodeId: 1, interests, leases: [], after: undefined }
 
 test('webhooks that fill the executor of the node hold up no worker', async (t) => {
   const shard = await startSoloMatcher(t, { room: 0 })
@@ -36,14 +40,9 @@ test('webhooks that fill the executor of the node hold up no worker', async (t) 
   for (const id of ['a', 'b', 'c']) await createWork(shard, id, toWebhook)
   await createWork(shard, 'work')
   await until(() => replica.due.readyCount > 0 || replica.due.lanes.waitLists().length > 0)
-  const { waiting } = await matcher.await({
-    interests,
-    leases: [],
-    after: undefined,
-    waitMs: 1_000,
-  })
+  const { waiting } = await matcher.await({ ...poll, waitMs: 0 })
   assert.deepEqual(waiting, [0])
-  const { tasks } = await matcher.lease({ orders: [order] }, 1_000)
+  const tasks = await leaseOffered(shard, order)
   assert.deepEqual(
     tasks.map(({ key }) => key),
     ['default/work'],
@@ -51,7 +50,7 @@ test('webhooks that fill the executor of the node hold up no worker', async (t) 
 })
 
 async function leased(shard: SoloMatcher, taskId: string): Promise<TaskRecord> {
-  const { tasks } = await shard.matcher.lease({ orders: [order] }, 1_000)
+  const tasks = await leaseOffered(shard, order)
   assert.equal(tasks[0]?.key, `default/${taskId}`)
   return tasks[0]
 }
@@ -60,10 +59,10 @@ test('the job of a lease call that runs out of time goes to the next call', asyn
   const shard = await startSoloMatcher(t)
   const { matcher } = shard
   await createWork(shard, 'a')
-  await matcher.await({ interests, leases: [], after: undefined, waitMs: 0 })
+  await matcher.await({ ...poll, waitMs: 0 })
   const picks = [{ interest: 0, priority: 0, key: '', bytesMax: undefined }]
   // The call reserves the job, but has no time left to wait for a pass.
-  const late = matcher.lease({ orders: [{ ...order, picks, count: 1 }] }, -1)
+  const late = matcher.lease({ orders: [{ ...order, interests, picks, count: 1 }], interests }, -1)
   assert.deepEqual(matcher.announcer.listOffers(interests[0] ?? assert.fail()), [])
   await assert.rejects(late, /did not process the call in time/)
   await leased(shard, 'a')
@@ -117,7 +116,7 @@ test('a worker that puts a task off may have its attempts reset', async (t) => {
   const again = async (): Promise<TaskRecord> => {
     clock.pass(5_000)
     scheduler.runPass()
-    await matcher.await({ interests, leases: [], after: undefined, waitMs: 5_000 })
+    await matcher.await({ ...poll, waitMs: 5_000 })
     return await leased(shard, 'a')
   }
   await sendReport(shard, await leased(shard, 'a'), buildFailureReport({}, v, now))

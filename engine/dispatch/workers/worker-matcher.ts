@@ -10,7 +10,6 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { RowCache } from '#engine/shard/row-cache'
 import { readTaskView } from '#engine/shard/task-view'
 import { isWaitList, waitListKey } from '#engine/dispatch/lanes/wait-list'
-import { createHeadChooser, isOldOrder } from '../old-peers/old-gateways.ts'
 import { type Command, isTooLateToStart, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
 import { AttemptTimeouts } from './attempt-timeouts.ts'
 import { CallQueue, buildRedirectError, type PendingCall } from '../pass/call-queue.ts'
@@ -88,7 +87,6 @@ export class WorkerMatcher {
   private readonly touches: CallQueue<TouchCall>
   /** The calls that wait until the next pass has sorted the due tasks into their lines. */
   private readonly passWaiters: CallQueue<PendingCall<undefined, void>>
-  private readonly chooseHead = createHeadChooser()
   /** The approved time of the last pass, or 0 before the first pass of this leadership. */
   private asOfMs = 0
   private parksLeft = 0
@@ -185,20 +183,19 @@ export class WorkerMatcher {
 
   async lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
     const { machine, due, waiting, limits, pauses } = this.options
-    const { announcer, unreadable, chooseHead, starts } = this
-    const { orders, interests = [] } = request
-    if (this.asOfMs === 0 || orders.some(isOldOrder))
-      await this.enqueue(this.passWaiters, undefined, timeoutMs)
+    const { announcer, unreadable, starts } = this
+    const { orders, interests } = request
+    if (this.asOfMs === 0) await this.enqueue(this.passWaiters, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-    const parts = { due: due(), waiting, limits, pauses, unreadable, chooseHead, starts }
+    const parts = { due: due(), waiting, limits, pauses, unreadable, starts }
     const rows = this.options.rows?.()
     const picker = new TaskPicker({ ...parts, rows, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
     const filled = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
     announcer.isPassingOver = false
     for (const { order, tasks } of filled) {
-      const mayBePoll = order.isPoll === true || isOldOrder(order)
-      if (mayBePoll && tasks[0] !== undefined) announcer.notePolled(tasks[0].line.queue, order)
+      if (order.isPoll === true && tasks[0] !== undefined)
+        announcer.notePolled(tasks[0].line.queue, order)
     }
     let loadMs = 0
     if (rows?.isCold === true) {
@@ -210,13 +207,10 @@ export class WorkerMatcher {
     const tasks = await this.leaseReserved(filled, timeoutMs - loadMs)
     const { passedOver } = picker
     const waived = tasks.filter((task) => unreadable.mayIgnoreFields(task))
-    // Older gateways take a short answer to mean that nothing else waits, unless it is marked.
-    const isCut = picker.isCut || tasks.length < filled.flatMap((one) => one.tasks).length
     return {
       ...announcer.announce(interests),
       tasks,
       ...(waived.length > 0 && { waived: waived.map(({ key }) => key) }),
-      isCut,
       passedOver,
       clockMs: machine().clockMs,
     }

@@ -30,7 +30,6 @@ import {
   type HeldTask,
   isWorkerSession,
   type ReportedTask,
-  type ActiveLease,
   type TouchedTask,
   type TouchWorkAnswer,
   type TouchWorkRequest,
@@ -213,10 +212,8 @@ function prepareLateSuccess(
   return { ...report, task: task.number, token, jitter: 0, key }
 }
 
-function listSessionLeases(machine: Machine, sessionId: number): ActiveLease[] {
-  return machine
-    .leasesOf(sessionId)
-    .map((lease) => ({ key: lease.key, token: lease.token, timeoutAtMs: timeoutAtMs(lease) }))
+function listSessionLeases(machine: Machine, sessionId: number): HeldTask[] {
+  return machine.leasesOf(sessionId).map(({ key, token }) => ({ key, token }))
 }
 
 /**

@@ -88,7 +88,6 @@ export class NodeLimits {
       shardCount: () => options.topology.shards,
       view: this.view,
       isViewCurrent: () => options.metadata.isCurrent,
-      allowsPermits: () => options.allows('permits'),
       agingMsOf: this.#shards.agingMsOf,
       clock,
       due: () => replica.due,

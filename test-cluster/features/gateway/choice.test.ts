@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Announcement } from '#engine/dispatch/workers/work-calls'
 import { toDuration } from '#engine/kernel/wire-time'
 import { type GatewayRig, namesOf, noLeader, playGateway } from './gateway-rig.ts'
 
@@ -229,51 +228,6 @@ test('a worker gets only the jobs of its handlers, and from each of its queues',
     const worker = await rig.connect({ queues: ['default', 'jobs'], handlers: ['job'] })
     await worker.credit(3, 200)
     assert.equal(worker.names, 'own elsewhere')
-  }))
-
-test('a slot waits a second for a job that a leader of 0.9.0 is reading, and then rests', () =>
-  playGateway(async (rig) => {
-    await rig.create({ job: { count: 3 } })
-    const head = { queue: 'default/jobs', ...high, key: '', weight: 1, dueMs: 0, agingMs: 1e15 }
-    const unread = { ...head, clockMs: 0, count: 0, bytes: 0, isLimited: false, isUnread: true }
-    rig.onAnswer = ({ shard, answer = {} }) => {
-      if (shard === 2) answer['offers'] = [[0, [unread]]]
-    }
-    assertBetween(await timePoll(rig, 'job'), 1_000, 1_100)
-    assertBetween(await timePoll(rig, 'job'), 0, 20)
-    await rig.pass(10_000)
-    assertBetween(await timePoll(rig, 'job'), 1_000, 1_100)
-  }))
-
-test('a slot does not wait for a leader of 0.9.0 that reads only once its offers have left', () =>
-  playGateway(async (rig) => {
-    await rig.create({ job: {} })
-    rig.onAnswer = ({ answer = {} }) => {
-      const { offers = [] } = answer as Partial<Announcement>
-      const unread = { count: 0, dueMs: rig.nowMs - 1_000, isUnread: true }
-      answer['offers'] = offers.map(([at, some]) => [
-        at,
-        some.flatMap((one) => [one, { ...one, ...unread }]),
-      ])
-    }
-    assertBetween(await timePoll(rig, 'job'), 0, 50)
-  }))
-
-test('a leader before 0.8.0 gets orders while it has jobs, and none afterwards', () =>
-  playGateway(async (rig) => {
-    rig.onRequest = ({ request }) => {
-      delete request['nodeId']
-      for (const order of (request['orders'] ?? []) as { picks?: unknown }[]) delete order.picks
-    }
-    rig.onAnswer = ({ answer = {} }) => {
-      delete answer['offers']
-      return rig.pass(1)
-    }
-    await rig.create({ job: { count: 3 } })
-    const worker = await rig.connect()
-    for (const count of [1, 5]) await worker.credit(count)
-    assert.equal(worker.names, 'job job job')
-    assert.equal((await rig.countCalls(() => rig.pass(1_000))).leases, 0)
   }))
 
 test('workers of other handlers or namespaces do not share their offers', () =>

@@ -42,10 +42,9 @@ export class LimitRig {
   refusesWrites = false
   #taskCount = 0
 
-  constructor(mode: string = 'permits', seed = 1) {
+  constructor(seed = 1) {
     this.prng = createPrng(seed)
     this.shards = Array.from({ length: shardCount }, (_, at) => new RigShard(this, at + 1))
-    for (const shard of this.shards) shard.allowsPermits = mode === 'permits'
   }
 
   setLimits(limits: { queue?: Limit; key?: Limit; host?: Limit }, slowStartSeconds = 0): void {
@@ -93,10 +92,10 @@ export class LimitRig {
     return this.starts.slice(before)
   }
 
-  carry(from: RigShard, to: RigShard, isSafe: boolean, arrive: () => void): void {
+  carry(from: RigShard, to: RigShard, arrive: () => void): void {
     if (from === to) return queueMicrotask(arrive)
     const draw = Math.floor(this.prng.range(0, 100) / this.faultPercent)
-    const fault = isSafe ? undefined : ['lost', 'late', 'twice'][draw]
+    const fault = ['lost', 'late', 'twice'][draw]
     if (fault === undefined || fault === 'twice') to.clock.after(this.prng.range(1, 4), arrive)
     if (fault === 'late' || fault === 'twice') to.clock.after(this.prng.range(0, 4_000), arrive)
   }
@@ -108,14 +107,12 @@ class RigShard {
   readonly due: DueTasks
   readonly limits: ShardLimits
   readonly buckets: BucketStore
-  allowsPermits = true
   /** A shard without free slots gets permits, but cannot spend them. */
   hasSlots = true
   stalledUntilMs = 0
   readonly #rig: LimitRig
   readonly #id: number
   #term = 1
-  #timedOutMs = 0
   #isLeader = true
   #isStepping = false
 
@@ -152,7 +149,6 @@ class RigShard {
       shardCount: () => shardCount,
       view,
       isViewCurrent: () => true,
-      allowsPermits: () => this.allowsPermits,
       agingMsOf,
       clock: this.clock,
       due,
@@ -231,27 +227,15 @@ class RigShard {
     new Promise((resolve, reject) => {
       const to = this.#rig.shards[shard - 1] ?? assert.fail()
       const fail = (): void => reject(new Error('no leader answers'))
-      // The protocol of allowances is that of 0.7.0. It has no sequence numbers to recognise an
-      // outdated request, and it forgets a shard's attempts after two timeouts in a row.
-      const isSafe = name === 'allowances' && this.clock.monotonicMs() < this.#timedOutMs + 2_000
-      let isOutdated = false
-      const term = this.#term
-      const timer = this.clock.after(timeoutMs, () => {
-        this.#timedOutMs = this.clock.monotonicMs()
-        isOutdated = true
-        fail()
-      })
+      const timer = this.clock.after(timeoutMs, fail)
       const handlers = {
         permits: () => to.limits.answerReport(request as never),
         requestReport: () => to.limits.reportTo(this.#id as RaftGroupId),
-        allowances: () => to.limits.answerAllowances(request as never),
       }
-      this.#rig.carry(this, to, isSafe, () => {
-        if (name === 'allowances' && (isOutdated || term !== this.#term)) return
-        isOutdated = true
-        if (!to.#isLeader) return this.#rig.carry(to, this, isSafe, fail)
+      this.#rig.carry(this, to, () => {
+        if (!to.#isLeader) return this.#rig.carry(to, this, fail)
         const answer = handlers[name]()
-        this.#rig.carry(to, this, isSafe, () => {
+        this.#rig.carry(to, this, () => {
           timer.cancel()
           resolve(answer as never)
         })

@@ -1,5 +1,5 @@
-// Tests rate and concurrency limits across shards, with permits and with the allowances that serve
-// until an upgrade is finalized. A failure means that a limit is exceeded, or is left unused.
+// Tests rate and concurrency limits across shards. A failure means that a limit is exceeded, or is
+// left unused.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -37,85 +37,74 @@ function assertRate(starts: Starts, perSecond: number, burst: number): void {
   }
 }
 
-for (const mode of ['permits', 'allowances', 'finalizing']) {
-  for (const seed of listSeeds(3)) {
-    test(`${mode}: limits hold under bad messages and moving leaders, seed ${seed}`, async () => {
-      const rig = new LimitRig(mode, seed)
-      rig.setLimits({ queue: atOnce(6), host: rate(10) })
-      rig.createTasks(200)
-      rig.moveLeaders(2_000)
-      for (const shard of mode === 'finalizing' ? rig.shards : [])
-        rig.queue.at(rig.prng.range(8_000, 9_000), () => {
-          shard.allowsPermits = true
-          shard.requestPass()
-        })
-      // The concurrency binds while attempts are long, and the rate once they are short.
-      await Object.assign(rig, { faultPercent: 3, runMs: 2_000 }).pass(30_000)
-      await Object.assign(rig, { runMs: 20 }).pass(10_000)
-      await Object.assign(rig, { faultPercent: 0 }).pass(60_000)
-      assert.equal(findPeak(rig.starts), 6)
-      // Each slot may hold a token that comes late.
-      assertRate(rig.starts, 10, 5 + 6)
-      assert.equal(rig.starts.length, 200)
-    })
+for (const seed of listSeeds(3)) {
+  test(`limits hold under bad messages and moving leaders, seed ${seed}`, async () => {
+    const rig = new LimitRig(seed)
+    rig.setLimits({ queue: atOnce(6), host: rate(10) })
+    rig.createTasks(200)
+    rig.moveLeaders(2_000)
+    // The concurrency binds while attempts are long, and the rate once they are short.
+    await Object.assign(rig, { faultPercent: 3, runMs: 2_000 }).pass(30_000)
+    await Object.assign(rig, { runMs: 20 }).pass(10_000)
+    await Object.assign(rig, { faultPercent: 0 }).pass(60_000)
+    assert.equal(findPeak(rig.starts), 6)
+    // Each slot may hold a token that comes late.
+    assertRate(rig.starts, 10, 5 + 6)
+    assert.equal(rig.starts.length, 200)
+  })
+}
+
+test('new leaders count the attempts that began before them (LIMIT-3)', async () => {
+  const rig = Object.assign(new LimitRig(), { runMs: 600_000 })
+  rig.setLimits({ key: atOnce(1) })
+  rig.createTasks(20, (at) => `${at % 10}`)
+  assertCount(await rig.pass(5_000), 10, 10)
+  for (const shard of rig.shards) shard.elect(rig.prng.range(10, 2_000))
+  assertCount(await rig.pass(20_000), 0, 0)
+})
+
+test('a rate starts slowly, and stays up while leaders move (LIMIT-14)', async () => {
+  const rig = new LimitRig()
+  rig.setLimits({ queue: rate(50) }, 5)
+  rig.createTasks(1_000)
+  assertCount(await rig.pass(1_000), 5, 11)
+  await rig.pass(4_000)
+  rig.moveLeaders(1_000)
+  assertCount(await rig.pass(10_000), 475, 505)
+  assertRate(rig.starts, 50, 6)
+})
+
+test('shards that cannot start tasks do not save up the rate (LIMIT-20)', async () => {
+  const rig = new LimitRig()
+  rig.setLimits({ queue: rate(20) })
+  rig.createTasks(200, undefined, rig.shards.slice(0, 1))
+  for (const hasSlots of [true, false, true]) {
+    for (const shard of rig.shards) Object.assign(shard, { hasSlots }).requestPass()
+    await rig.pass(1_500)
   }
-}
+  assertCount(rig.starts, 57, 72)
+  assertRate(rig.starts, 20, 10)
+})
 
-for (const mode of ['permits', 'allowances']) {
-  test(`${mode}: new leaders count the attempts that began before them (LIMIT-3)`, async () => {
-    const rig = Object.assign(new LimitRig(mode), { runMs: 600_000 })
-    rig.setLimits({ key: atOnce(1) })
-    rig.createTasks(20, (at) => `${at % 10}`)
-    assertCount(await rig.pass(5_000), 10, 10)
-    for (const shard of rig.shards) shard.elect(rig.prng.range(10, 2_000))
-    assertCount(await rig.pass(20_000), 0, 0)
-  })
+test('a low rate holds while many other keys come and go (LIMIT-1)', async () => {
+  const rig = new LimitRig()
+  rig.setLimits({ key: rate(0.05, 1) })
+  rig.createTasks(1)
+  await rig.pass(11_000)
+  // So many keys cause pruning.
+  rig.createTasks(2_200, (at) => `${at % 1_100}`, rig.shards.slice(0, 1))
+  assertCount(await rig.pass(1_000), 1_100, 1_100)
+  rig.createTasks(1)
+  assertCount(await rig.pass(7_000), 0, 0)
+  assertCount(await rig.pass(2_000), 1, 1)
+})
 
-  test(`${mode}: a rate starts slowly, and stays up while leaders move (LIMIT-14)`, async () => {
-    const rig = new LimitRig(mode)
-    rig.setLimits({ queue: rate(50) }, 5)
-    rig.createTasks(1_000)
-    assertCount(await rig.pass(1_000), 5, 11)
-    await rig.pass(4_000)
-    rig.moveLeaders(1_000)
-    assertCount(await rig.pass(10_000), 475, 505)
-    assertRate(rig.starts, 50, 6)
-  })
-
-  test(`${mode}: shards that cannot start tasks do not save up the rate (LIMIT-20)`, async () => {
-    const rig = new LimitRig(mode)
-    rig.setLimits({ queue: rate(20) })
-    rig.createTasks(200, undefined, rig.shards.slice(0, 1))
-    for (const hasSlots of [true, false, true]) {
-      for (const shard of rig.shards) Object.assign(shard, { hasSlots }).requestPass()
-      await rig.pass(1_500)
-    }
-    assertCount(rig.starts, 57, 72)
-    assertRate(rig.starts, 20, 10)
-  })
-
-  test(`${mode}: a low rate holds while many other keys come and go (LIMIT-1)`, async () => {
-    const rig = new LimitRig(mode)
-    rig.setLimits({ key: rate(0.05, 1) })
-    rig.createTasks(1)
-    await rig.pass(11_000)
-    // These keys have the same home. They do not fit into one message, and they cause pruning.
-    const homeOf = (key: number | string): number => findHome(`default/mail/${key}`, 8)
-    const keys = [...Array(10_000).keys()].filter((key) => homeOf(key) === homeOf('k'))
-    rig.createTasks(2_200, (at) => `${keys[at % 1_100]}`, rig.shards.slice(0, 1))
-    assertCount(await rig.pass(1_000), 1_100, 1_100)
-    rig.createTasks(1)
-    assertCount(await rig.pass(7_000), 0, 0)
-    assertCount(await rig.pass(2_000), 1, 1)
-  })
-
-  test(`${mode}: a limit below the number of shards goes around them`, async () => {
-    const rig = new LimitRig(mode)
-    rig.setLimits({ queue: atOnce(1) })
-    rig.createTasks(400)
-    assert.equal(new Set((await rig.pass(8_000)).map(({ shard }) => shard)).size, 8)
-  })
-}
+test('a limit below the number of shards goes around them', async () => {
+  const rig = new LimitRig()
+  rig.setLimits({ queue: atOnce(1) })
+  rig.createTasks(400)
+  assert.equal(new Set((await rig.pass(8_000)).map(({ shard }) => shard)).size, 8)
+})
 
 test('a coordinator that has stalled does not give away the slots of running attempts', async () => {
   const rig = Object.assign(new LimitRig(), { runMs: 600_000 })

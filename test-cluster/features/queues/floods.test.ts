@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defined } from '#base/assert'
-import { coordinateByNamespace } from '#engine/dispatch/coordinator/coordination'
+import { findHome } from '#engine/dispatch/coordinator/coordination'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { unlimitedBudget } from '#engine/shard/backlog-budget'
 import type { MessageInputs } from '#proto'
@@ -111,7 +111,7 @@ test('a limit with room is not blamed while its coordinator has yet to answer', 
     const rateLimit = { maxDispatchesPerSecond: 1_000 }
     await scene.call('CreateQueue', { queue: { queueId: 'q', rateLimit } })
     await scene.pass(3)
-    const home = coordinateByNamespace(6, undefined).homeOf('default')
+    const home = findHome('default', 6)
     // The coordinator's node goes silent. It must not be the one that leads the metadata.
     const doomed = (await scene.leaderOf(0)) === 3 ? 2 : 3
     if ((await scene.leaderOf(home)) !== doomed)

@@ -112,7 +112,6 @@ export class PermitRig {
       shardCount: () => shardCount,
       view,
       isViewCurrent: () => true,
-      allowsPermits: () => true,
       agingMsOf,
       clock: this.clock,
       due: () => due,
