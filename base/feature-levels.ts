@@ -161,132 +161,47 @@ export const rulesSince = {
   backfillsWaitForRoom: 16,
 } as const
 
-/** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
+/**
+ * What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`.
+ *
+ * A node serves requests and dispatches only from `minimumLevel` on, so nothing that those need
+ * from an earlier level is listed. The earlier entries are for what a replica writes by itself,
+ * which must stay readable by its old release until the migration has raised the level, and for
+ * code that reads a shard's own level, which is old during a replay.
+ */
 export const shardsSince = {
-  /** Schedules count in local days (schedule-spec.ts). */
-  localDays: 7,
-  /** A backup names the parts that another replica wrote. */
-  standInNames: 7,
   /** Replicas write state format 2, which snapshots and backups carry on (FORMAT-1). */
   packedState: 8,
   /** The same for state format 3. */
   stateFormat3: 9,
   /** Replicas know the command `RaiseLevel`, which turns on the rules of `rulesSince`. */
   raiseLevel: 10,
-  /** Task filters name a cause and search responses; a redrive replaces the host. */
-  failureCauses: 10,
-  /** A cancelled operation is ended by its runner, with the final counts (OPERATION-4). */
-  stoppingOperations: 10,
-  /** Leaders search and count their schedules; a filter names any part of an id. */
-  scheduleSearch: 10,
-  /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
-  owedRuns: 10,
-  /** Tasks have children, and filters name a parent. */
-  groups: 10,
-  /** Bulk operations scan a shard in several passes, in the order of its families (GROUP-10). */
-  familyOrder: 11,
-  /** A bulk cancel reaches the occurrences in a schedule's buffer (SCHEDULE-14). */
-  cancelBufferedRuns: 11,
-  /** A schedule continues in local time when its zone changes (SCHEDULE-17). */
-  localTimesAcrossZones: 11,
-  /** An update of a schedule records the times that its calendars have excluded so far. */
-  updatesRecordExcludedTimes: 11,
-  /** Applications declare jobs, and leaders count the tasks of each. */
-  jobs: 11,
   /** Replicas may write a flush in several batches, with undo rows (STORAGE-30). */
   largeWrites: 12,
-  /** A purge or a bulk cancel reaches buffered occurrences without naming their schedule. */
-  cancelAllBufferedRuns: 12,
-  /** Bulk cancels and deletes name their operation, and can be undone (UNDO-1). */
-  undo: 12,
-  /** One coordinator hands out the permits for all limits of a namespace (LIMIT-21). */
-  permits: 12,
-  /** Applied declarations are kept, and workers learn the form of a task's input (JOB-4). */
-  safeDeploys: 12,
-  /** An update or a redrive can give its task a new idempotency key (CONTENT-1). */
-  newKeys: 13,
-  /** The catalog records when each form of a job's input was first seen (JOB-4). */
-  seenForms: 13,
-  /** Task filters search payloads. */
-  payloadSearch: 13,
-  /** A bulk operation copies finished tasks, to run them again (RERUN-1). */
-  reruns: 13,
   /** A received snapshot is staged as chunks instead of rows (storage/state/staged-rows.ts). */
   stagedChunks: 13,
-  /** The parts of a backup are compressed. */
-  compressedBackups: 13,
-  /** Overrides and a bulk operation change the timeout and the retry policy of tasks. */
-  policyChanges: 13,
   /** A coordinator stores the buckets of slow rates in its shard (LIMIT-22). */
   storedBuckets: 13,
-  /** A webhook sets its own `User-Agent`, which older nodes would leave out. */
-  ownUserAgent: 13,
-  /** A schedule's cron expressions may have `W` and `LW`. */
-  nearestWeekdays: 13,
   /** Replicas write state format 4, which lists tasks by their end (INDEX-5). */
   stateFormat4: 13,
-  /** A pause of the cluster can refuse writes (CUTOVER-1). */
-  refusedWrites: 13,
-  /** Copies are linked to their originals, and a run's copy has its time (RERUN-3). */
-  lineages: 14,
   /** A job's stored timer has its priority, so that urgent jobs are read first after a start. */
   jobLanes: 14,
-  /** A calendar moves runs to the working day before (CALENDAR-2). */
-  previousDays: 14,
-  /** A bulk delete removes a task before those that it waited for, whose records it holds. */
-  orderedDeletes: 14,
-  /** Jobs store their steps (STEP-1). */
-  steps: 14,
-  /** A caller may name a task after one whose id has an `@` (ID-1). */
-  derivedIds: 15,
-  /** Filters and counts tell snoozed tasks from those that have failed. */
-  retryingKinds: 15,
   /** A start loads old tasks with ordering keys in the background (ORDER-9). */
   orderedBacklogs: 15,
-  /** An operator sets back the shard clocks that have run ahead (REWIND-1). */
-  rewinds: 15,
-  /** A step fails for good if the id or the dedupe key of the task that it enqueues is taken. */
-  refusedEnqueues: 15,
-  /** Bulk redrives and reruns can leave out the jobs that may have compensated (STEP-12). */
-  skipCompensated: 15,
-  /** Workers report the steps whose functions are running. */
-  runningSteps: 15,
-  /** Workers number the outcomes of steps, so that they can send several at once (STEP-14). */
-  stepSequences: 15,
-  /** Jobs wait for signals, and filters select those that do (SIGNAL-1). */
-  signals: 15,
-  /** Explanations offer a dead letter's repair by a late signal (SIGNAL-4). */
-  lateSignals: 16,
-  /** A wait for a signal can last until a given time. */
-  signalDeadlines: 16,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const
 
 /**
- * The commands, kinds of resources and records of the metadata group that are newer than
- * `oldestLevel`. Code asks with `isKnown` or `assertKnown`.
+ * The commands, kinds of resources and records of the metadata group that need a level. Code asks
+ * with `isKnown` or `assertKnown`. Up to `minimumLevel`, only those are listed that a node might
+ * write before the migration has raised the level.
  */
 export const metadataSince = {
-  backupSchedule: 7,
-  backup_storage: 7,
-  ics_url: 7,
-  channel: 7,
-  rule: 7,
-  ruleState: 7,
-  FORECAST_LATE: 8,
-  acknowledgement: 10,
-  missed_runs: 10,
-  ics_only: 10,
-  ics_except: 10,
-  connections: 10,
+  /** The catalog records which join tokens have been used. */
   joinToken: 10,
+  /** `AddNode` says that the node's id was chosen for it. */
   newNodeId: 10,
-  job: 11,
-  declaration: 11,
-  archiveBundles: 11,
+  /** The catalog is stored as rows, instead of in the meta row (catalog-rows.ts). */
   catalogRows: 12,
-  extensions: 12,
-  AWS_MSK_IAM: 12,
-  seenForms: 13,
 } as const

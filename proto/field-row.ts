@@ -61,6 +61,11 @@ export type Syntax =
 export interface FieldRow extends Group {
   /** The feature level from which the API takes the field. Every new field needs it. */
   readonly since?: number
+  /**
+   * Shows the field in `schedctl … get` and on the dashboard's detail pages, without a hand-written
+   * line. `since` does so too, so this replaces it once every cluster has that level.
+   */
+  readonly isDetail?: true
   /** The option of schedctl. The field's type decides how its value is read. */
   readonly flag?: `--${string}`
   readonly help?: string

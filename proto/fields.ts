@@ -38,7 +38,7 @@ export const fieldRows: FieldTable = {
     namespace,
     taskId: { byHand: '--id' },
     ifExists: {
-      since: 10, flag: '--if-exists <what>',
+      isDetail: true, flag: '--if-exists <what>',
       help: 'if it exists already: fail (default), keep, replace',
       noForm: 'the form says that the id is taken, and its user decides',
     },
@@ -227,7 +227,7 @@ export const fieldRows: FieldTable = {
       label: 'Longest backoff', hint: '10m',
     },
     waits: {
-      since: 10, flag: '--retry-waits <durations>',
+      isDetail: true, flag: '--retry-waits <durations>',
       help: 'the wait before each retry, instead of a backoff: 1d,3d,14d',
       label: 'Wait before each retry', hint: '1d, 3d, 14d',
     },
@@ -302,7 +302,7 @@ export const fieldRows: FieldTable = {
       },
     },
     maxCount: {
-      since: 10, flag: '--dedupe-max-count <count>', range: { min: 1, max: 1_000 },
+      isDetail: true, flag: '--dedupe-max-count <count>', range: { min: 1, max: 1_000 },
       help: 'with collect: the digest is due as soon as it has this many events',
       label: 'Events that make a digest due',
     },
@@ -314,7 +314,7 @@ export const fieldRows: FieldTable = {
   },
   Callback: {
     events: inCallback, target: inCallback, consecutiveFailures: inCallback, includePayload: rare,
-    queue: { byHand: '--callback-queue', since: 13 },
+    queue: { byHand: '--callback-queue' },
   },
   TraceContext: { traceparent: rare, tracestate: rare },
   RateLimit: {
@@ -408,7 +408,7 @@ export const fieldRows: FieldTable = {
       label: 'Not after', section: 'times',
     },
     shortMonths: {
-      since: 10, flag: '--short-months <policy>',
+      isDetail: true, flag: '--short-months <policy>',
       help: 'for a day that a month lacks, such as the 31st: skip, last-day',
       label: 'If the month lacks the day', section: 'times',
       choices: { SKIP: 'No run in that month', LAST_DAY: 'Run on its last day' },

@@ -86,9 +86,9 @@ export const notificationRows = {
     lateTasks: { label: 'Late tasks', section: 'advanced' },
     pausedSchedules: { label: 'Paused schedules', section: 'advanced' },
     missedRuns: { label: 'Missed runs', section: 'advanced' },
-    lowDisks: { label: 'Low disks', section: 'advanced', since: 12 },
-    failingBackups: { label: 'Failing backups', section: 'advanced', since: 12 },
-    problems: { label: 'Any problem', section: 'advanced', since: 14 },
+    lowDisks: { label: 'Low disks', section: 'advanced' },
+    failingBackups: { label: 'Failing backups', section: 'advanced' },
+    problems: { label: 'Any problem', section: 'advanced' },
     fireAfter: {
       flag: '--fire-after <duration>',
       help: 'notify when a condition has held this long (default: 1m)',

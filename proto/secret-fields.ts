@@ -51,7 +51,7 @@ export const secretRows = {
     tls: { label: 'TLS client certificate' },
     aws: { label: 'AWS access key or role' },
     header: { label: 'Header' },
-    nats: { label: 'NATS credentials file', since: 12 },
+    nats: { label: 'NATS credentials file' },
     allowedHosts: {
       flag: '--allow-host <host>', help: 'send the credential only to this host', syntax: 'words',
       label: 'Send only to', hint: 'api.example.com, *.example.org',
@@ -94,7 +94,7 @@ export const secretRows = {
   },
   AwsCredential: {
     nodeRole: {
-      since: 12, flag: '--aws-node-role', help: "the node's own AWS role; needs --region",
+      isDetail: true, flag: '--aws-node-role', help: "the node's own AWS role; needs --region",
       label: "Use the node's role", note: 'An operator must allow this in aws.allowNodeRole.',
     },
     accessKeyId: {
@@ -103,16 +103,16 @@ export const secretRows = {
     },
     secretAccessKey: { ...material, label: 'Secret access key', file: 'secret.txt' },
     sessionToken: {
-      since: 12, flag: '--session-token-file <file>', help: "file with an AWS key's session token",
+      isDetail: true, flag: '--session-token-file <file>', help: "file with an AWS key's session token",
       label: 'Session token', syntax: 'secret', file: 'session-token.txt',
     },
     region: { flag: '--region <region>', help: 'AWS region', label: 'Region', isRequired: true },
     roleArn: {
-      since: 12, flag: '--role-arn <arn>', help: 'AWS role to assume',
+      isDetail: true, flag: '--role-arn <arn>', help: 'AWS role to assume',
       label: 'Role to assume', hint: 'arn:aws:iam::123456789012:role/sender',
     },
     externalId: {
-      since: 12, flag: '--external-id <id>', help: 'external id that the assumed role demands',
+      isDetail: true, flag: '--external-id <id>', help: 'external id that the assumed role demands',
       label: 'External id',
     },
   },

@@ -39,7 +39,6 @@ export function storedSchedules(count: number): () => void {
     due: () => due,
     clock: systemClock,
     cache: new ScheduleCache(plainSources),
-    allowsOwedRuns: () => true,
     warn: (message) => {
       throw new Error(message)
     },

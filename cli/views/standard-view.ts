@@ -10,8 +10,8 @@ export function buildViewNames(message: ResourceName): Omit<MessageKind, 'column
 }
 
 /**
- * Returns the last lines of a resource's `get` output. They include every field that has a `since`
- * in proto/fields.ts, so a newly added field is shown without a change to its view.
+ * Returns the last lines of a resource's `get` output. They include every field that has `since`
+ * or `isDetail` in proto/fields.ts, so a newly added field is shown without a change to its view.
  */
 export function listClosingDetails(
   message: DefinedMessage,

@@ -53,11 +53,11 @@ export function map(value: unknown): string {
 }
 
 /**
- * Returns a detail line, labelled like its option, for each field that has a `since` in
- * proto/fields.ts. Older fields have hand-written lines in the views.
+ * Returns a detail line, labelled like its option, for each field that has `since` or
+ * `isDetail` in proto/fields.ts. Other fields have hand-written lines in the views.
  */
 export function listNewerFieldDetails(message: DefinedMessage, item: object): Details {
-  const newer = offeredFields(message).filter(({ since }) => since !== undefined)
+  const newer = offeredFields(message).filter(({ since, isDetail }) => since || isDetail)
   return newer.map(({ path, option, type, prefix }) => {
     const value = path.split('.').reduce<unknown>((at, name) => object(at)[name], item)
     const shown = (one: unknown): string => {

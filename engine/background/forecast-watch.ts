@@ -31,8 +31,6 @@ export interface ForecastWatchOptions
     ShardContext,
     Omit<CapacityContext, 'limits'> {
   readonly emit: (event: LoggedEvent) => void
-  /** Returns whether every node's version supports the FORECAST_LATE event. */
-  readonly mayEmit: () => boolean
 }
 
 export class ForecastWatch {
@@ -70,7 +68,7 @@ export class ForecastWatch {
   }
 
   async round(): Promise<void> {
-    const { clock, emit, mayEmit } = this.#options
+    const { clock, emit } = this.#options
     const nowMs = clock.wallMs()
     const fromMs = nowMs - (nowMs % minuteMs)
     const span = { nowMs, fromMs, untilMs: fromMs + forecastLimits.horizonMsDefault }
@@ -83,7 +81,7 @@ export class ForecastWatch {
       // Delays caused by a pause are not reported: a pause is deliberate and has its own event.
       if (period.isPaused || late.has(scope) || late.size >= forecastLimits.listedMax) continue
       late.set(scope, period)
-      if (this.#late.has(scope) || !mayEmit()) continue
+      if (this.#late.has(scope)) continue
       emit(
         createMetadataEvent('FORECAST_LATE', nowMs, {
           key: scope,

@@ -9,23 +9,10 @@ export type ResourceReader = Pick<
   'get' | 'list' | 'countOf' | 'generation' | 'answerTo'
 >
 
-/** A field that an older node would drop when it changes the resource. */
-export type ResourceField =
-  | 'extensions'
-  | 'AWS_MSK_IAM'
-  | 'ics_url'
-  | 'ics_only'
-  | 'ics_except'
-  | 'backup_storage'
-  | 'missed_runs'
-  | 'connections'
-
 export interface ResourceStore {
   readonly table: ResourceReader
   /** Resolves once `table` has everything that was acknowledged before the call. */
   refresh(timeoutMs: number): Promise<void>
   /** Resolves once the changes are committed and applied here. Rejects with a SchedulerError. */
   change(set: ChangeResources, timeoutMs: number): Promise<ResourceOutcome>
-  /** Throws if some node does not support the field. A store without other nodes omits it. */
-  assertKnown?(field: ResourceField): void
 }

@@ -3,7 +3,6 @@
 import type { Clock } from '#base/clock'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
-import type { Router } from '#engine/cluster/router'
 import { toDuration } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { progressToWire } from '#engine/shard/family-output'
@@ -65,7 +64,6 @@ export function buildAssignment(
 }
 
 export interface InputOptions {
-  readonly router: Pick<Router, 'allows'>
   readonly clock: Clock
   /** If this is absent, only a shard's leader lets a worker ignore fields. */
   readonly store?: ResourceStore
@@ -85,21 +83,20 @@ interface Grant {
 export function adaptInput(
   assignment: Output<'WorkerAssignment'>,
   { task, worker, waived }: Grant,
-  { router, store, clock }: InputOptions,
+  { store, clock }: InputOptions,
 ): Output<'WorkerAssignment'> {
   const { task: wire } = assignment
   if (wire !== null && !readsUnsetMarker(worker))
     Object.assign(wire, { payload: removeUnsetMarker(wire.payload, wire.contentType) })
-  if (wire !== null && replaysSteps(worker) && router.allows('steps'))
+  if (wire !== null && replaysSteps(worker))
     Object.assign(assignment, {
       stepScope: formatStepScope(task, wire.metadata),
-      acceptsRunningSteps: router.allows('runningSteps'),
-      acceptsStepSequence: router.allows('stepSequences'),
-      acceptsSignalWaits: router.allows('signals'),
+      acceptsRunningSteps: true,
+      acceptsStepSequence: true,
+      acceptsSignalWaits: true,
     })
   const inputForm = readFormOfTask(task)
-  // An older leader would make a dead letter of a task that is given back for such a field.
-  if (inputForm === '' || !router.allows('safeDeploys')) return assignment
+  if (inputForm === '') return assignment
   const mayIgnoreFields =
     waived?.includes(task.key) === true ||
     (store !== undefined && isLastingDifference({ store, clock }, task, inputForm, worker))

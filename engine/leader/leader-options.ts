@@ -18,8 +18,6 @@ export interface LeaderSchedulerOptions extends DispatchOptions, AuditOptions {
   /** Returns the executor session of a node's current process, or undefined if it is not known. */
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache
-  /** Returns whether all nodes support queuing a schedule's piled-up runs (SCHEDULE-12). */
-  readonly allowsOwedRuns: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   /** Returns the cluster's feature level. */
   readonly clusterLevel: () => number

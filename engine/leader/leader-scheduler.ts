@@ -59,7 +59,7 @@ export class LeaderScheduler {
 
   constructor(options: LeaderSchedulerOptions) {
     this.options = options
-    const { clock, warn, schedules: cache, pauses, hosts, allowsOwedRuns } = options
+    const { clock, warn, schedules: cache, pauses, hosts } = options
     const due = (): DueTasks => options.replica.due
     this.stalls = new StallWatch(options.passGapMsMax)
     this.advancer = new ClockAdvancer(options, this.stalls)
@@ -73,7 +73,7 @@ export class LeaderScheduler {
       },
     })
     this.auditor = new Auditor(this.grants, options)
-    this.schedules = new ScheduleDriver({ due, clock, cache, warn, allowsOwedRuns, pauses })
+    this.schedules = new ScheduleDriver({ due, clock, cache, warn, pauses })
     options.replica.listen({
       applied: (_entry, summary) => {
         if (!this.leading) return

@@ -87,7 +87,7 @@ async function beforeMidnight(stored: readonly Command[], bytesMax = Infinity, i
     await prefetcher.run()
   }
   await round()
-  const parts = { clock, cache, allowsOwedRuns: () => true, warn: () => {} }
+  const parts = { clock, cache, warn: () => {} }
   const driver = new ScheduleDriver({ due: () => due, ...parts })
   const dueAt = (clockMs: number) => {
     apply({ type: 'AdvanceClock', clockMs, sparesSessions: false })

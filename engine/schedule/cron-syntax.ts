@@ -143,9 +143,6 @@ function splitNearestWeekdays(atom: string): {
   return { plain: plain.length === 0 ? undefined : plain.join(), nearestWeekdays: [...days] }
 }
 
-/** Whether a valid expression has a `W`. The names `WED` and `@weekly` do not count. */
-export const hasNearestWeekday = (text: string): boolean => /[\dL]W/i.test(text)
-
 function expandAlias(alias: string): string {
   if (alias.startsWith('@EVERY')) {
     throw new CronError('@every is not a cron expression; put the duration in the field intervals')

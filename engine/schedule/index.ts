@@ -4,7 +4,7 @@
 
 export type { CalendarUse, PlainCalendar } from './calendar-days.ts'
 export { compileSpec, type Evaluator, type SkippedTime } from './evaluator.ts'
-export { CronError, hasNearestWeekday } from './cron-syntax.ts'
+export { CronError } from './cron-syntax.ts'
 export { describeCronExpression } from './cron-words.ts'
 export { validateNewDefinition } from './definition-faults.ts'
 export { jitterMs, stableJitterMs } from './jitter.ts'

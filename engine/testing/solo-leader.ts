@@ -50,7 +50,6 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     scheduleSteps: { reserve: (wanted) => wanted, release: () => {} },
     currentSession: () => own.session.sessionId,
     schedules: new ScheduleCache(plainSources),
-    allowsOwedRuns: () => true,
     work: own.work ?? new WorkerMatcher({ ...context, pauses, waiting, limits, random: () => 0 }),
     stealing: new WorkStealingSource({ ...context, isFull: () => false }),
     hosts: new BreakerQueues(createQueueOptions()),

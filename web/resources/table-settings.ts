@@ -115,10 +115,12 @@ export const showWhenFilled = (name: string): Pick<Setting, 'isFor'> => ({
 
 /**
  * Returns label and value rows for a detail page, for the fields that were added in a later version
- * (those with `since`). The pages render the original fields by hand.
+ * (those with `since` or `isDetail`). The pages render the original fields by hand.
  */
 export function describeNewerFields(message: DefinedMessage, resource: object): [string, string][] {
-  const newer = offeredFields(message).filter(({ since, label }) => since && label)
+  const newer = offeredFields(message).filter(
+    ({ since, isDetail, label }) => (since || isDetail) && label,
+  )
   return newer.map(buildSetting).map((setting) => {
     const value = toFormValues([setting], resource)[setting.name] ?? ''
     const shown = setting.type === 'checkbox' ? 'yes' : choiceLabel(setting, value)

@@ -12,7 +12,6 @@ import {
 import { describeBackup } from '#engine/cluster/backup/backup-listing'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
-import { allowsAt } from '#engine/cluster/metadata/feature-levels'
 import { parseBucketLocation, locationProblem } from '#engine/kernel/backup-config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
@@ -51,10 +50,6 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const known = findOperationByRequestId(context, requestId, call)
     if (known !== undefined) return buildCreateReply(context, known)
     const { encryptTo: recipients } = context.node.config.backup
-    const encrypted = recipients.length > 0
-    // Refuse until all nodes support these features. An older node would write the backup's files
-    // unencrypted.
-    if (encrypted || parseBucketLocation(location)) context.store.assertKnown?.('backup_storage')
     const createdMs = context.clock.wallMs()
     const backupId = formatBackupId(createdMs, drawHex(context.random, 4))
     const details = {
@@ -64,7 +59,7 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
       createdMs,
       recipients,
       verifies: false,
-      namesStandIns: allowsAt(context.node.metadata.clusterLevel, 'standInNames'),
+      namesStandIns: true,
     } satisfies BackupDetails
     const what = `makes backup ${backupId} at ${location}`
     const answer = await startAdminOperation(context, { kind, details, what }, { requestId }, call)
@@ -99,7 +94,6 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const location = checkLocation(v, context, request.location)
     if (!isBackupId(backupId)) v.add('backup_id', 'is not a backup id; ListBackups lists them')
     v.check()
-    if (parseBucketLocation(location)) context.store.assertKnown?.('backup_storage')
     if (
       (await readFromStore(context, location, (store) => readStartMarker(store, backupId))) ===
       undefined

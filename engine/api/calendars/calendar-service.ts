@@ -67,16 +67,6 @@ const calendars: EditableType<Calendar, CalendarContext> = {
   encode: (name, next) => buildCalendarChange(name, 'any', next).value,
 
   /**
-   * Refuses subscriptions and filters until all nodes support them. An older node would treat
-   * downloaded days as entered by the user, or would ignore the filters.
-   */
-  admit({ store }, _, { icsUrl, icsOnly, icsExcept }) {
-    if (icsUrl !== '') store.assertKnown?.('ics_url')
-    if (icsOnly.length > 0) store.assertKnown?.('ics_only')
-    if (icsExcept.length > 0) store.assertKnown?.('ics_except')
-  },
-
-  /**
    * Refuses to delete a calendar that is in use. Its schedules would start to run on the days that
    * it excludes, and could no longer be updated.
    */

@@ -83,8 +83,6 @@ test('the mode needs its feature level, one direction, and times that are known 
   await assert.rejects(create({ calendars: [...calendars, later] }), /choose one direction/)
   const intervals = [{ every: { seconds: 60 }, anchor: 'INTERVAL_ANCHOR_COMPLETION' }]
   await assert.rejects(create({ intervals }), /from the end of a run/)
-  fixture.allowsNewFields = false
-  await assert.rejects(create({}), /PREVIOUS_DAY/)
 })
 
 test('a late holiday keeps its run, although the day before has a run of its own', async (t) => {

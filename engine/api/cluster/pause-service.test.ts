@@ -20,7 +20,7 @@ const node = { zone: 'a', client: 'c:1', peer: 'p:1', admin: 'a:1' }
 const nodes = [1, 2, 3, 4].map((id) => ({ id, ...node }))
 const invitations = [{ node: 4, secretHash: '', untilMs: 1 }]
 
-function start(isFinalized = true) {
+function start() {
   const store = new SoloTable()
   const clock = new FrozenClock()
   const resources = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
@@ -28,7 +28,6 @@ function start(isFinalized = true) {
   const deaf = new Set<number>()
   const context = {
     ...resources,
-    router: { allows: () => isFinalized },
     node: {
       topology: { ...emptyTopology, nodes, invitations },
       isAlive: (id: number) => id !== 3,
@@ -139,10 +138,4 @@ test('an operation prevents a refusal of writes, and nobody is told to wait for 
     await store.change({ changes, requestHash: 0, atMs: 0 })
     await assert.rejects(pause({ refuseWrites: true }), expected)
   }
-})
-
-test('writes can not be refused while an older node might ignore that', async () => {
-  await assert.rejects(start(false).pause({ refuseWrites: true }), {
-    code: 'UPGRADE_NOT_FINALIZED',
-  })
 })

@@ -12,13 +12,11 @@ import {
 import { decodeOperation, listUnfinishedBulkOperations } from '#engine/catalog/operation-record'
 import { invitationOf } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
-import type { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { commitChanges, type WriteCall } from '../request/resource-calls.ts'
-import { assertFeatureEnabled } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { checkPause, runValidation } from '../service/checks.ts'
 import { choosePause, warnIfPauseKept } from '../service/repeated-pause.ts'
@@ -28,7 +26,7 @@ import type { ApiNode } from './api-node.ts'
 const barrierTimeoutMs = 2_000
 
 type PauseNode = Pick<ApiNode, 'topology' | 'isAlive'> & { cluster: Pick<NodeCalls, 'call'> }
-type PauseContext = ResourceContext & { node: PauseNode; router: Pick<Router, 'allows'> }
+type PauseContext = ResourceContext & { node: PauseNode }
 
 export const pauseMethods: Methods<'ClusterService', PauseContext> = {
   async PauseCluster(context, request, call) {
@@ -38,7 +36,6 @@ export const pauseMethods: Methods<'ClusterService', PauseContext> = {
     const { refuseWrites } = request
     if (refuseWrites && pause.until !== null) v.add('until', 'must be unset with refuse_writes')
     v.check()
-    if (refuseWrites) assertFeatureEnabled(context, 'refusedWrites', 'refuse_writes')
     const { store, clock } = context
     const readPause = () => clusterPauseInForce(store.table, clock.wallMs())
     const write = { call, requestId, method: 'PauseCluster' }

@@ -7,7 +7,6 @@ import { isInFuture } from '#machine'
 import { createFinding, type Finding } from '#proto/findings'
 import { findOperationByRequestId } from '../operations/operation-service.ts'
 import type { Methods } from '../request/methods.ts'
-import { assertFeatureEnabled } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
 import { describeDuration } from '../service/time-words.ts'
@@ -21,7 +20,6 @@ export const rewindMethods: Methods<'ClusterService', ClusterContext> = {
     const v = new Violations()
     checkRequestId(v, request.requestId)
     v.check()
-    assertFeatureEnabled(node, 'rewinds', 'rewinding the clocks')
     const known = findOperationByRequestId(context, request.requestId, call)
     if (known !== undefined) return { operation: known }
     const clocks = listShardClocks(await viewCluster(node))

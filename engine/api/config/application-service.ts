@@ -124,11 +124,9 @@ async function declareOnce(
   ])
   const { jobs, warnings } = parseJobs(context, v, { application, jobs: request.jobs, resources })
   v.check()
-  const knowsJobs = context.router.allows('jobs')
-  if (!knowsJobs && jobs.length > 0) warnings.push(jobsSkippedWarning)
   const declared = resources.map((one) => withDeclaredPolicy(one, jobs))
   const { missing, changed, foreign, undeclared } = compare(declared, existing, application.name)
-  const ofJobs = compareJobs(context, application, knowsJobs ? jobs : [])
+  const ofJobs = compareJobs(context, application, jobs)
 
   const here = workers.filter((worker) => worker.namespace === namespace)
   const own = here.filter(({ labels }) => labels[applicationLabel] === application.name)
@@ -154,7 +152,7 @@ async function declareOnce(
     // Only the first call can be a rollback's. Old workers repeat theirs during every deploy.
     const kept = facts.isAhead ? reportSparedSchedules(undeclared, spared.schedule) : []
     const changes = [...made.filter(isShown), ...stale, ...foreign, ...kept]
-    return { changes, deferred: [], otherWorkers: [], knowsJobs, warnings }
+    return { changes, deferred: [], otherWorkers: [], knowsJobs: true, warnings }
   }
 
   const early = missing.map((one) => withDeclaredForm(one, request.jobs))
@@ -163,20 +161,12 @@ async function declareOnce(
   const waiting = { writes: changed, deletions: undeclared, jobs: ofJobs }
   // Keep the declaration even if nothing is deferred. Otherwise the old instances would remove
   // what it has just created, if they declared again before its first worker (RESOURCE-10).
-  if (knowsJobs && !isRepeated) warnings.push(...(await keepDeclaration(declaring, waiting)))
+  if (!isRepeated) warnings.push(...(await keepDeclaration(declaring, waiting)))
   const deferred = describeDeferred(waiting).filter(isShown)
   const waitedFor = deferred.length === 0 ? [] : new Set(others.map(({ workerId }) => workerId))
   const otherWorkers = [...waitedFor].slice(0, workersNamedMax)
   const changes = [...made, ...stale, ...foreign]
-  return { changes, deferred, otherWorkers, knowsJobs, warnings }
-}
-
-const jobsSkippedWarning: Warning = {
-  code: 'UPGRADE_NOT_FINALIZED',
-  field: 'jobs',
-  message:
-    'are not stored yet, so a task has only the policy that its creator gives it: upgrade all ' +
-    'nodes, run "schedctl cluster finalize", and declare again',
+  return { changes, deferred, otherWorkers, knowsJobs: true, warnings }
 }
 
 function gatherFacts(

@@ -81,8 +81,7 @@ export async function storeAsCurrent(declaring: Declaring, spared: SparedResourc
     if (evicted !== undefined) surplus.push(evicted)
   }
   const hasRoom = !isHalfFull || own !== undefined || surplus.length > 0
-  // An older node would take any record for a waiting one.
-  if (hasRoom && context.router.allows('safeDeploys')) {
+  if (hasRoom) {
     const replaced = ended.filter((one) => !surplus.includes(one)).map(planReplacement)
     const write = planWrite(declaring, { state: 'current', finishAtMs })
     if (await change([write, ...replaced, ...buildDeclarationRemovals(surplus)])) return

@@ -52,12 +52,6 @@ const connections: EditableType<Connection, ConnectionContext> = {
   check: checkConnection,
   encode: ({ namespace }, next) => codec.encode({ ...next, ...noRecordFields, namespace }),
 
-  /** An older node would log in without the extensions, and not at all with IAM. */
-  admit({ store }, _, { options }) {
-    if ('extensions' in options) store.assertKnown?.('extensions')
-    if (options['mechanism'] === 'AWS_MSK_IAM') store.assertKnown?.('AWS_MSK_IAM')
-  },
-
   async assertUnused(context, name, call) {
     const users = await context.users(name, call)
     if (users.length === 0) return

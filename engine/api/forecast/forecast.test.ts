@@ -256,22 +256,19 @@ test('a bad request names its field', async (t) => {
   await forecast({ whatIf: { cron: 'H * * * *' } })
 })
 
-test('FORECAST-3: the event is raised once until it fits, and only if all nodes know it', async (t) => {
+test('FORECAST-3: the event is raised once until it fits', async (t) => {
   const { fixture, tasks } = await start(t)
   const told: string[] = []
   let leads = true
-  const watchOf = (mayEmit: boolean) =>
-    new ForecastWatch({
-      ...(fixture.calendarOptions as unknown as ForecastWatchOptions),
-      emit: ({ type, message }) => told.push(`${type} ${message}`),
-      mayEmit: () => mayEmit,
-      leads: () => leads,
-    })
-  const [watch, silent] = [watchOf(true), watchOf(false)]
+  const watch = new ForecastWatch({
+    ...(fixture.calendarOptions as unknown as ForecastWatchOptions),
+    emit: ({ type, message }) => told.push(`${type} ${message}`),
+    leads: () => leads,
+  })
   const limitTo = async (maxDispatchesPerSecond: number): Promise<void> => {
     const queue = { queueId: 'mail', rateLimit: { maxDispatchesPerSecond } }
     await fixture.ask('QueueService/UpdateQueue', { queue, updateMask: { paths: ['rate_limit'] } })
-    await Promise.all([watch.round(), silent.round()])
+    await watch.round()
   }
   await tasks(600, hourMs)
   await limitTo(1)
@@ -279,7 +276,7 @@ test('FORECAST-3: the event is raised once until it fits, and only if all nodes 
   assert.equal(told.length, 1)
   assert.match(told[0] ?? '', /^FORECAST_LATE .* 600 tasks of queue default\/mail .* 600 s late/)
   assert.deepEqual(
-    silent.latePeriods.map(({ delayMs }) => delayMs),
+    watch.latePeriods.map(({ delayMs }) => delayMs),
     [300_000],
   )
   await limitTo(100)

@@ -3,8 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { assertKnown } from '#engine/cluster/metadata/feature-levels'
-import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { toJson } from '#proto'
 import { applyResources } from '#sdk'
 import { propertiesOf } from '../request/method-table.ts'
@@ -136,12 +134,4 @@ test("viewers read; only the namespace's admins write or send samples", () => {
     .map((method) => propertiesOf(`NotificationService/${method}`).rule)
     .map(({ role, of }) => `${role} ${of}`)
   assert.deepEqual(roles, ['ROLE_VIEWER namespace', 'ROLE_ADMIN namespace', 'ROLE_ADMIN namespace'])
-})
-
-test('TOPOLOGY-18: notifications wait until the upgrade to level 7 is finalized', () => {
-  const levels = { state: emptyTopology, health: {}, heard: () => 7, isAlive: () => true }
-  for (const kind of ['channel', 'rule', 'ruleState'] as const) {
-    assert.throws(() => assertKnown({ ...levels, finalized: 6 }, kind), /cluster finalize/)
-    assertKnown({ ...levels, finalized: 7 }, kind)
-  }
 })

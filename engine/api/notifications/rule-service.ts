@@ -119,7 +119,6 @@ function assertStorable(
 ): void {
   const stored = store.table.get('rule', name.key)
   assertMayWatch(stored && decodeRule(stored), next, call)
-  if (next.missedRuns) store.assertKnown?.('missed_runs')
   if (next.queue !== '') return
   const max = ruleLimits.namespaceRulesMax
   const wide = store.table

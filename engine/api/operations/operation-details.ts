@@ -14,8 +14,8 @@ export interface BackupDetails {
   readonly recipients?: readonly string[]
   readonly keyFingerprints?: Fingerprints
   /**
-   * Whether stand-ins use their own file names (BACKUP-12). Version 0.1.0 cannot restore a part
-   * with such a name.
+   * Whether stand-ins use their own file names (BACKUP-12). This is false or unset only in a backup
+   * that was begun at the level of 0.1.0.
    */
   readonly namesStandIns?: boolean
 }

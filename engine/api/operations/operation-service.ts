@@ -108,10 +108,9 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
       const { operation, request: asked } = record
       if (hasEnded(operation) || operation.stopping) return []
       const isUnderWay = operation.state === 'OPERATION_STATE_RUNNING' && isEndedByRunner(asked)
-      const stopped =
-        isUnderWay && context.router.allows('stoppingOperations')
-          ? { ...operation, stopping: true }
-          : markCancelled(operation, context.clock.wallMs())
+      const stopped = isUnderWay
+        ? { ...operation, stopping: true }
+        : markCancelled(operation, context.clock.wallMs())
       const value = encodeOperation({ ...record, operation: stopped })
       const put = { kind: 'operation', key: id, expected: found.version, value } as const
       return [put, ...changesOnCancel(context, asked)]

@@ -6,18 +6,19 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import protobuf from 'protobufjs'
 import descriptor from 'protobufjs/google/protobuf/descriptor.json' with { type: 'json' }
-import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { allowsAt, commandLevel, type ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { type ListedField, listFields, rootMessages } from '#proto/fields'
 import { withFieldLevels } from './field-levels.ts'
+import { assertFeatureEnabled } from './shard-calls.ts'
 
+const node = { id: 1, zone: '', client: 'c:1', peer: 'p:1', admin: 'a:1' }
 const since = new Map([
   ['Task.concurrencyKey', 10],
   ['Task.priority', 9],
   ['Task.retryPolicy.jitter', 10],
   ['Schedule.taskTemplate.concurrencyKey', 10],
   ['Queue.maxTasks', 10],
-  ['WebhookTarget.headers.user-agent', 10],
   ['Connection.tls', 10],
   ['CreateWebhookSecretRequest.secret', 10],
 ])
@@ -31,7 +32,6 @@ function send(
   request: object,
   { heard = 10, finalized = 9, isBehind = false } = {},
 ): Promise<object> {
-  const node = { id: 1, zone: '', client: 'c:1', peer: 'p:1', admin: 'a:1' }
   const state = { ...emptyTopology, nodes: [node] }
   const levels = {
     state,
@@ -60,11 +60,6 @@ test('TOPOLOGY-13: a new field is refused by its path, wherever a request holds 
       'TaskService/UpdateTask',
       { task: { retryPolicy: { jitter: 0 } } },
       'task.retry_policy.jitter',
-    ],
-    [
-      'TaskService/CreateTask',
-      { task: { target: { webhook: { headers: { 'User-Agent': 'a' } } } } },
-      'task.target.webhook.headers["User-Agent"]',
     ],
     ['QueueService/CreateQueue', { queue: { maxTasks: '5' } }, 'queue.max_tasks'],
     ['ConnectionService/UpdateConnection', { connection: { tls: true } }, 'connection.tls'],
@@ -95,6 +90,27 @@ test('a peer that has not been heard holds no finalized field back, but an older
     assert.deepEqual(await sent(0), {})
     await assert.rejects(sent(9), { code: 'NODE_TOO_OLD' })
   }
+})
+
+test("a handler's own refusal is checked against fresh metadata, though no field has a level", async () => {
+  const state = { ...emptyTopology, nodes: [node] }
+  const heard = (): number => commandLevel
+  const levels = { state, health: {}, heard, isAlive: () => true, finalized: commandLevel - 1 }
+  let learned = levels.finalized
+  const refresh = async (): Promise<void> => void (levels.finalized = learned)
+  const router = { allows: (feature: ShardFeature) => allowsAt(levels.finalized, feature) }
+  const path = 'TaskService/GetTask'
+  const handle = async (): Promise<object> => {
+    assertFeatureEnabled({ router }, 'allFields', 'view')
+    return {}
+  }
+  const cluster = { isUpgraded: () => false, levels: () => levels, refresh }
+  const handler = withFieldLevels({ [path]: handle }, cluster, new Map())[path] ?? assert.fail()
+  const ask = () => handler({} as never, { timeoutMs: 1 })
+  await assert.rejects(ask(), { code: 'UPGRADE_NOT_FINALIZED', message: /^view is new/ })
+  learned = commandLevel
+  await assert.rejects(ask(), { tryAgain: 'yes' })
+  assert.deepEqual(await ask(), {})
 })
 
 test('fields that are unset, in force or of another message pass', async () => {

@@ -3,7 +3,6 @@
 // in proto/fields.ts). An older node would silently drop a newer field (TOPOLOGY-13).
 
 import protobuf from 'protobufjs'
-import { shardsSince } from '#base/feature-levels'
 import {
   assertLevel,
   computeClusterLevel,
@@ -20,14 +19,11 @@ type Message = Readonly<Record<string, unknown>>
 /** Maps a field's path, such as `Schedule.taskTemplate.priority`, to the level that it needs. */
 export type FieldLevels = ReadonlyMap<string, number>
 
-/** This header has a level, although the field that holds it has none. */
-const userAgentPath = 'WebhookTarget.headers.user-agent'
-
 const levelsOfRows: FieldLevels = new Map<string, number>(
   rootMessages
     .flatMap((message) => listFields(message).map((field) => ({ message, ...field })))
     .flatMap(({ message, path, since }) => (since ? [[`${message}.${path}`, since]] : [])),
-).set(userAgentPath, shardsSince.ownUserAgent)
+)
 
 interface Cluster {
   /** Returns whether the cluster has reached this build's level. It is cheaper than `levels`. */
@@ -42,7 +38,6 @@ export function withFieldLevels(
   cluster: Cluster,
   since: FieldLevels = levelsOfRows,
 ): Handlers {
-  if (since.size === 0) return handlers
   const entries = Object.entries(handlers).map(([path, handler]): [string, Handler] => {
     const checked: Handler = async (request, call) => {
       const type = internalRoot().lookupType(`sched.v1.${path.split('/')[1]}Request`)
@@ -103,10 +98,6 @@ function* walkSetFields(type: protobuf.Type, message: Message, at: Paths): Gener
     const declared = `${parent}.${name}`
     const given = at.given + snakeCase(name)
     yield { declared, given }
-    if (type.name === 'WebhookTarget' && name === 'headers') {
-      const header = Object.keys(message[name] as object).find((one) => /^user-agent$/i.test(one))
-      if (header !== undefined) yield { declared: userAgentPath, given: `${given}["${header}"]` }
-    }
     if (!(resolvedType instanceof protobuf.Type)) continue
     for (const [position, item] of ([message[name]].flat() as Message[]).entries()) {
       const below = `${given}${repeated ? `[${position}]` : ''}.`

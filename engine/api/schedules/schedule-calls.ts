@@ -2,7 +2,6 @@
 // errors.
 
 import { assert } from '#base/assert'
-import { rulesSince } from '#base/feature-levels'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -126,7 +125,6 @@ export async function wouldWaitForRepairs(
   const life = lifeOf(schedule)
   if (life.policy.overlap !== 'SKIP' || life.runningCount < life.policy.concurrentRunsMax)
     return false
-  if (context.router.level < rulesSince.occurrencesWaitForRepairs) return false
   const keys = life.runs.map((nominalMs) => occurrenceKey(key, nominalMs))
   const { tasks } = await readShard(context, shard, { tasks: keys }, call)
   return areRepairsInTheWay(life, (nominalMs) => tasks[life.runs.indexOf(nominalMs)])
@@ -140,8 +138,7 @@ export async function readBufferMax(
 ): Promise<number> {
   const life = lifeOf(schedule)
   const { overlap, bufferMax } = life.policy
-  if (overlap !== 'BUFFER_ALL' || context.router.level < rulesSince.backfillsWaitForRoom)
-    return bufferMax
+  if (overlap !== 'BUFFER_ALL') return bufferMax
   const keys = life.runs.map((nominalMs) => occurrenceKey(key, nominalMs))
   const { tasks } = await readShard(context, shard, { tasks: keys }, call)
   const readRun = (nominalMs: number) => tasks[life.runs.indexOf(nominalMs)]

@@ -48,16 +48,6 @@ for (const [overlap, expected] of Object.entries({
   })
 }
 
-test('TOPOLOGY-17: no run is owed while a node would skip it, and explain says so', async (t) => {
-  const { fixture, startMs } = await start(t)
-  fixture.allowsNewFields = false
-  await createTestSchedule(fixture, { catchup })
-  await fixture.pass(4 * minuteMs)
-  assert.deepEqual(await runAll(fixture, startMs), [1])
-  const explained = JSON.stringify(await fixture.schedules('ExplainSchedule', name))
-  assert.match(explained, /as far as the overlap policy lets them/)
-})
-
 test('an update keeps the occurrences of a pause, unless it changes the times', async (t) => {
   const { fixture, startMs } = await start(t)
   await createTestSchedule(fixture, { catchup })

@@ -1,10 +1,11 @@
-// Tests intervals of whole days across an upgrade. A failure means that a daily schedule runs twice
-// or not at all when leadership moves between versions, or that it shifts by an hour.
+// Tests intervals of whole days. A failure means that a daily schedule shifts by an hour, either
+// when the clocks change or because version 0.1.0 has stored it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
-import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { decodeSchedule, encodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { lifeOf } from '#machine'
 import { iso } from '../tasks/reads/task-explain.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { createTestSchedule, start, type ScheduleResponse } from '../testing/schedule-requests.ts'
@@ -32,15 +33,21 @@ async function summary(fixture: ScheduleFixture, of: object): Promise<string> {
   return (await fixture.schedules<{ summary: string }>('ExplainSchedule', of)).summary
 }
 
-test('days that are defined while an older node may lead stay 24 hours', async (t) => {
+test('days that version 0.1.0 has stored stay 24 hours until they are defined anew', async (t) => {
   const { fixture } = await start(t)
-  fixture.allowsNewFields = false
-  const { schedule } = await createTestSchedule(fixture, { spec })
-  assert.equal(hoursOf(schedule.nextTimes), elapses)
-  const { machine } = fixture.shard.replica
-  const stored = decodeSchedule(machine.readSchedule('default/s')?.spec ?? new Uint8Array(0))
-  assert.equal(stored.localDays, undefined, 'as version 0.1.0 writes it')
-  fixture.allowsNewFields = true
+  await createTestSchedule(fixture, { spec })
+  const record = fixture.shard.replica.machine.readSchedule('default/s') ?? assert.fail()
+  const [outcome] = await fixture.apply({
+    ...record,
+    ...lifeOf(record),
+    type: 'DefineSchedule',
+    spec: encodeSchedule({ ...decodeSchedule(record.spec), localDays: false }),
+    expectedVersion: record.version,
+    updatesRuns: false,
+    requestHash: 0,
+    lastOccurrence: undefined,
+  })
+  assert.ok(outcome?.ok)
   const told = await summary(fixture, { scheduleId: 's' })
   assert.match(told, /^every 1 day of 24 hours, counted from the start, from [^,]*$/)
   assert.equal(await change(fixture, 'description', { description: 'mornings' }), elapses)
@@ -50,7 +57,7 @@ test('days that are defined while an older node may lead stay 24 hours', async (
   assert.equal(await change(fixture, 'spec', { spec: shifted }), keepsHour, 'defined anew')
 })
 
-test('days that are defined when all nodes know it keep their hour, as they show', async (t) => {
+test('new days keep their hour, as they show', async (t) => {
   const { fixture } = await start(t)
   const preview = await fixture.schedules<{ times: { nominalTime: WireTimestamp }[] }>(
     'ListScheduleMatchingTimes',
@@ -62,19 +69,12 @@ test('days that are defined when all nodes know it keep their hour, as they show
   const told = /^every 1 day at the same local time, .*, Europe\/Berlin$/
   assert.match(await summary(fixture, { scheduleId: 's' }), told)
   assert.match(await summary(fixture, { schedule: { spec } }), told)
-  fixture.allowsNewFields = false
   assert.equal(await change(fixture, 'description', { description: 'mornings' }), keepsHour)
 })
 
-test('W is refused while an older node may lead', async (t) => {
+test('a schedule can run on the last weekday of each month', async (t) => {
   const { fixture } = await start(t)
-  fixture.allowsNewFields = false
-  const plain = { cron: ['@weekly', '0 9 * JUL WED'] }
-  await createTestSchedule(fixture, { spec: plain })
+  await createTestSchedule(fixture, { spec })
   const last = { cron: ['0 9 lw * *'] }
-  for (const spec of [last, { ...plain, excludeCron: ['* * 1W * *'] }]) {
-    await assert.rejects(change(fixture, 'spec', { spec }), { code: 'UPGRADE_NOT_FINALIZED' })
-  }
-  fixture.allowsNewFields = true
   assert.equal(await change(fixture, 'spec', { spec: last }), '09 09 09 09')
 })

@@ -151,7 +151,7 @@ async function explainSavedSchedule(
     ...policyWarnings({ policy: life.policy, template: schedule.template, times }, nowMs).map(
       asFinding,
     ),
-    ...explainPolicies(life, context.router.allows('owedRuns')),
+    ...explainPolicies(life),
     ...explainIrregularTimes(times, nowMs, aheadMs),
     ...explainLastOutcomes(schedule),
   ]
@@ -413,7 +413,7 @@ function explainState(
   return findings
 }
 
-function explainPolicies({ policy }: ScheduleLife, allowsOwedRuns: boolean): Explanation[] {
+function explainPolicies({ policy }: ScheduleLife): Explanation[] {
   const { overlap, concurrentRunsMax, catchup, catchupRunsMax, catchupWindowMs } = policy
   const overlaps = {
     SKIP: 'the next is skipped',
@@ -423,10 +423,7 @@ function explainPolicies({ policy }: ScheduleLife, allowsOwedRuns: boolean): Exp
     TERMINATE_OTHER: 'the oldest run is ended at once',
     ALLOW_ALL: 'the next starts beside the others',
   }
-  const inTurn = allowsOwedRuns
-    ? 'in order, each waiting for its turn'
-    : 'as far as the overlap policy lets them, until the upgrade is finalized'
-  const how = overlap === 'ALLOW_ALL' ? 'at once' : inTurn
+  const how = overlap === 'ALLOW_ALL' ? 'at once' : 'in order, each waiting for its turn'
   const catchups = {
     SKIP: 'none is made up',
     ONCE: 'only the newest is made up',

@@ -7,7 +7,7 @@ import type { FieldViolation } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { hasNearestWeekday, validateNewDefinition, SpecError } from '#engine/schedule/index'
+import { validateNewDefinition, SpecError } from '#engine/schedule/index'
 import { compileScheduleTimes, type ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import {
   decodeSchedule,
@@ -30,7 +30,7 @@ import {
 } from '../request/policy-input.ts'
 import { refresh } from '../request/resource-calls.ts'
 import { capRetryAgeAtNextRun } from '../request/retry-input.ts'
-import { assertFeatureEnabled, type Located } from '../request/shard-calls.ts'
+import { type Located } from '../request/shard-calls.ts'
 import { type InputContext, tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { withJobPolicy } from '../tasks/input/job-policy.ts'
@@ -118,20 +118,11 @@ export async function checkSchedule(
       maxMs: Math.max(0, durationMs(jitter?.max) ?? 0),
       isRandom: jitter?.mode === 'JITTER_MODE_RANDOM',
     },
-    // Count intervals in local calendar days only if all nodes support that. An older node that
-    // became the shard's leader would count days of 24 hours instead (TOPOLOGY-17).
-    localDays: unchangedDays ?? context.router.allows('localDays'),
+    // A schedule that counts days of 24 hours keeps doing so until its intervals change.
+    localDays: unchangedDays ?? true,
   }
   const compiled = compile(context, { v, field: `${path}spec` }, { key, stored }, known?.spec)
   const times = { ...compiled, evaluator: compiled.evaluator.withPins(before?.life?.pinnedDays) }
-  if (times.evaluator.movesEarlier) {
-    assertFeatureEnabled(context, 'previousDays', 'the calendar mode PREVIOUS_DAY')
-  }
-  const { cron = [], excludeCron = [] } = message.spec ?? {}
-  if ([...cron, ...excludeCron].some(hasNearestWeekday)) {
-    // The schedule would stop whenever an older node led its shard.
-    assertFeatureEnabled(context, 'nearestWeekdays', '"W" in a cron expression')
-  }
   const content = decodeSpec(template.spec)
   const holdsUp = message.overlapPolicy !== 'OVERLAP_POLICY_ALLOW_ALL'
   const nextMs = (): number[] => times.evaluator.preview(nowMs, apiLimits.nextTimesCount)

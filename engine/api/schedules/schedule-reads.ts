@@ -116,9 +116,8 @@ function parseScheduleQuery(
   const { namespace: given, filter } = request
   const namespace = given === '-' ? '' : checkNamespace(v, 'namespace', given)
   const matches = compileScheduleFilter(context, v, filter)
-  const isSearched = context.router.allows('scheduleSearch') && !asksForNextRun(filter)
   // Discard the violations here, because `compileScheduleFilter` has already added them to `v`.
-  const ofRows = isSearched ? buildRowFilter(new Violations(), filter) : undefined
+  const ofRows = asksForNextRun(filter) ? undefined : buildRowFilter(new Violations(), filter)
   return { context, call, namespace, stale: isStale(request), matches, filter: ofRows }
 }
 

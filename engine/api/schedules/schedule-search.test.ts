@@ -5,6 +5,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import { comparePositions } from '#engine/shard/query/schedule-index'
+import { buildScheduleRow, computeRank } from '#engine/shard/query/schedule-rows'
+import { idOf } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { firstSeed } from '#seeds'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
@@ -46,9 +49,6 @@ test('any part of an id is found, failing schedules come first, and counts follo
   assert.deepEqual(await idsOf(fixture, { orderBy: 'failing_first', pageSize: 2 }), failingFirst)
   const counts = { count: '3', activeCount: '2', pausedCount: '1', failingCount: '1' }
   assert.deepEqual(await fixture.schedules('CountSchedules', {}), counts)
-  fixture.allowsNewFields = false
-  const pause = fixture.ask('OperationService/BulkPauseSchedules', { filter })
-  await assert.rejects(pause, /schedule_id_contains is new/)
 })
 
 test('a list by next run has every schedule once, though payloads cut its pages short', async (t) => {
@@ -71,7 +71,7 @@ test('a list by next run has every schedule once, though payloads cut its pages 
   assert.deepEqual(await idsOf(fixture, { orderBy: 'next_run_time desc' }), expected.toReversed())
 })
 
-test('the shards find what reading all schedules finds, with the same page tokens', async (t) => {
+test('the shards find what reading all schedules finds', async (t) => {
   const prng = createPrng(firstSeed)
   const { fixture } = await start(t)
   await fixture.ask('QueueService/CreateQueue', { queue: { queueId: 'mail' } })
@@ -100,16 +100,27 @@ test('the shards find what reading all schedules finds, with the same page token
       { queues: ['mail'], states: ['SCHEDULE_STATE_ACTIVE'] },
       { minConsecutiveFailures: 1 },
     ])
-    const by = prng.pick(['schedule_id', 'create_time', 'update_time', 'failing_first'])
-    const request = { filter, orderBy: by + prng.pick(['', ' desc']), pageSize: prng.pick([2, 7]) }
-    const answerOf = async (searches: boolean, between?: () => unknown) => {
-      fixture.allowsNewFields = searches
-      const counts = await fixture.schedules('CountSchedules', { filter })
-      return { counts, ids: await idsOf(fixture, request, between) }
-    }
-    const expected = await answerOf(false)
-    const alternate = (): boolean => (fixture.allowsNewFields = !fixture.allowsNewFields)
-    assert.deepEqual(await answerOf(true, alternate), expected, JSON.stringify(request))
-    assert.deepEqual(await answerOf(true), expected, JSON.stringify(request))
+    const by = prng.pick(['schedule_id', 'create_time', 'update_time', 'failing_first'] as const)
+    const direction = prng.pick(['', ' desc'])
+    const request = { filter, orderBy: by + direction, pageSize: prng.pick([2, 7]) }
+    // The search index lacks the next run times, so a list in that order reads all schedules.
+    const rows = (await idsOf(fixture, { filter, orderBy: 'next_run_time' })).map((id) =>
+      buildScheduleRow(
+        fixture.shard.replica.machine.readSchedule(`default/${id}`) ?? assert.fail(),
+      ),
+    )
+    const expected = rows
+      .map((row) => ({ key: row.key, rank: computeRank(by, row) }))
+      .sort(comparePositions(direction !== ''))
+      .map(({ key }) => idOf(key))
+    assert.deepEqual(await idsOf(fixture, request), expected, JSON.stringify(request))
+    const count = (matches: (row: (typeof rows)[number]) => boolean): string =>
+      String(rows.filter(matches).length)
+    assert.deepEqual(await fixture.schedules('CountSchedules', { filter }), {
+      count: count(() => true),
+      activeCount: count(({ state }) => state === 'ACTIVE'),
+      pausedCount: count(({ state }) => state === 'PAUSED'),
+      failingCount: count(({ failuresInRow }) => failuresInRow > 0),
+    })
   }
 })

@@ -47,8 +47,7 @@ export function planSettlingStep(
   // evaluated.
   if (times === undefined) return undefined
   const bounds = { nowMs, runsMax: settleRunsMax, looksMax: settleLooksMax }
-  const allowsOwedRuns = context.router.allows('owedRuns')
-  const { step } = planStep(schedule, times, { ...bounds, allowsOwedRuns })
+  const { step } = planStep(schedule, times, { ...bounds, allowsOwedRuns: true })
   if (!isDue(step, nowMs) || !schedule.paused) return step
   throw new SchedulerError(
     'OVERLOADED',
@@ -64,7 +63,6 @@ export function settleExcludedTimes(
   step: ScheduleStep | undefined,
   nowMs: number,
 ): PlannedStep | undefined {
-  if (!context.router.allows('updatesRecordExcludedTimes')) return undefined
   const times = tryCompileTimes(context, schedule)
   return times && planExcludedTimes(schedule, times, step, { nowMs, looksMax: settleLooksMax })
 }

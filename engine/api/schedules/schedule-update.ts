@@ -158,7 +158,6 @@ async function tryUpdate(
     before: tryCompileTimes(context, schedule),
     after: checked,
     hasSameTimes: isSameSpec,
-    allowsLocalTimes: context.router.allows('localTimesAcrossZones'),
     nowMs,
   })
   const { settledMs, lastOccurrence, keptNextMs } = continuation

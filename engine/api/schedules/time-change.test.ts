@@ -98,12 +98,6 @@ test('a new expression applies at once after a move to the west', async (t) => {
   assert.deepEqual(await passTo('01-15T01:30'), ['01-15T00:00', '01-15T01:00'])
 })
 
-test('before the upgrade is finalized, a move to the west only warns', async (t) => {
-  const { fixture, change } = await setUp(t, monthlyIn('Tokyo'), '01-15T00:10')
-  fixture.allowsNewFields = false
-  assert.match(await change(monthlyIn('Singapore')), /^PERIOD_REPEATED/)
-})
-
 test('new times are refused if a run has started since they were planned', async (t) => {
   const { fixture, read } = await setUp(t, monthlyIn('Tokyo'), '01-15T00:00')
   const [outcome] = await fixture.apply({

@@ -28,8 +28,6 @@ export interface TimeChange {
   readonly before: ScheduleTimes | undefined
   readonly after: CheckedSchedule
   readonly hasSameTimes: boolean
-  /** Whether all nodes support `DefineSchedule.lastOccurrence`. */
-  readonly allowsLocalTimes: boolean
   readonly nowMs: number
 }
 
@@ -46,12 +44,12 @@ export interface Continuation {
 const passedTimesMax = 100
 
 export function planContinuation(change: TimeChange): Continuation {
-  const { schedule, step, hasSameTimes, allowsLocalTimes } = change
+  const { schedule, step, hasSameTimes } = change
   const before = change.before?.evaluator
   const after = change.after.times.evaluator
   const last = findLastOccurrence(change)
   const plannedMs = (step ?? schedule).nextNominalMs
-  const lastOccurrence = hasSameTimes || !allowsLocalTimes ? undefined : last
+  const lastOccurrence = hasSameTimes ? undefined : last
   // After a move to a zone further west, the settled time is in the future. Later updates must not
   // move it back.
   const settledMs =

@@ -11,7 +11,6 @@ import {
 } from '#engine/catalog/disabled-targets'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { assertKnown, type Known, type KnownLevels } from '#engine/cluster/metadata/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
@@ -121,14 +120,10 @@ test("a host's connections are checked, wait for the feature level, and are repl
   const connections = { adaptive: true }
   assert.deepEqual(await set({ connections }), { max: 1_000, isAdaptive: true })
   assert.deepEqual(await set({ connections: { maxPerNode: 9 } }), { max: 9, isAdaptive: false })
-  assert.equal(view.limitedHosts().size, 0, 'no allowance is needed for it')
+  assert.equal(view.limitedHosts().size, 0, 'no permit is needed for it')
   for (const maxPerNode of [-1, 0, 1_001]) {
     await assert.rejects(set({ connections: { maxPerNode } }), /max_per_node.*1 to 1000/)
   }
   await assert.rejects(set({ host: 'connection events', connections }), /is for webhooks/)
-
-  const upgrading = { state: { nodes: [] }, finalized: 9 } as unknown as KnownLevels
-  Object.assign(store, { assertKnown: (field: Known) => assertKnown(upgrading, field) })
-  assert.equal(await codeOf(set({ connections })), 'UPGRADE_NOT_FINALIZED')
   assert.equal(await set({ limit: { maxDispatchesPerSecond: 5 } }), undefined)
 })

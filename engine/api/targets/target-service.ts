@@ -68,7 +68,6 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
     checkRateLimit({ v, field: 'limit' }, limit)
     if (connections !== null) checkConnections(v, host, connections)
     v.check()
-    if (connections !== null) context.store.assertKnown?.('connections')
     const hostLimit = { namespace, host, limit, connections }
     const isCleared = limit === null && connections === null
     const key = toHostScope(joinKey(namespace, host))

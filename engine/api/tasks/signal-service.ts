@@ -8,7 +8,6 @@ import { limits, type SignalTask } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import {
-  assertFeatureEnabled,
   buildCommandGuards,
   buildWriteRequest,
   commandBytes,
@@ -33,7 +32,6 @@ const childrenReadMax = 100
 
 export const signalMethods: Methods<'TaskService', TaskContext> = {
   async SignalTask(context, request, call) {
-    assertFeatureEnabled(context, 'signals', 'sending a signal')
     const v = new Violations()
     const { requestHash } = buildCommandGuards(context, v, 'signal', request)
     const job = locateTask(context, v, request)

@@ -27,7 +27,6 @@ import { estimateDefinitionBytes } from '../request/entry-size.ts'
 import { parseLogLine } from '../request/log-input.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import {
-  assertFeatureEnabled,
   buildWriteRequest,
   commandBytes,
   deadlineOf,
@@ -64,8 +63,6 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
     const v = new Violations()
     const { job, token } = parseStepReference(context, v, request)
     const { key } = job
-    if (request.signalTimeout) assertFeatureEnabled(context, 'signals', 'signal_timeout')
-    if (request.signalUntil) assertFeatureEnabled(context, 'signalDeadlines', 'signal_until')
     const step = request.uncaught ? undefined : parseStep(v, request, context.clock.wallMs())
     v.check()
     const command: SaveStep | BlameStep = step
@@ -105,7 +102,7 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
       writeStep(context, job, { type: 'SaveStep', key: job.key, token, step: report, child }, call)
     const saveConflict = async (error: unknown): Promise<never> => {
       const isConflict = error instanceof SchedulerError && conflictCodes.includes(error.code)
-      if (!isConflict || !context.router.allows('refusedEnqueues')) throw error
+      if (!isConflict) throw error
       const message = cutText(error.message, limits.stepErrorCharsMax)
       const failed: StepReport = { ...step, state: 'FAILED', error: message, errorType: error.code }
       await save(failed)
@@ -148,8 +145,6 @@ function parseStepReference(
   v: Violations,
   request: RequestOf<'SaveStep'> | RequestOf<'EnqueueStep'>,
 ): { readonly job: Located; readonly token: number } {
-  assertFeatureEnabled(context, 'steps', 'storing a step')
-  if (request.sequence > 0) assertSequencesAreKnown(context)
   checkRequestId(v, request.requestId)
   checkStepName(v, request.name)
   const token = Number(request.leaseToken)
@@ -157,17 +152,6 @@ function parseStepReference(
     v.add('lease_token', 'is required: the token of the assignment')
   }
   return { job: locateTask(context, v, request), token }
-}
-
-/**
- * Workers send a sequence only if the node that assigned their task allows it, so this one is about
- * to learn of that level. A final refusal would make them repeat the step's work.
- */
-function assertSequencesAreKnown({ router }: TaskContext): void {
-  if (router.allows('stepSequences')) return
-  const cause = "this node has not heard from the cluster's leader that the upgrade is finalized"
-  const fix = 'try again, or leave it out unless the assignment has accepts_step_sequence'
-  throw new SchedulerError('NO_LEADER', `sequence is new in this version, and ${cause}; ${fix}`)
 }
 
 const noBytes = new Uint8Array(0)

@@ -16,7 +16,6 @@ import type { CallContext } from '../request/context.ts'
 import { splitBySize } from '../request/entry-size.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import {
-  assertFeatureEnabled,
   deadlineOf,
   buildCommandGuards,
   isRefused,
@@ -194,7 +193,6 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       v.check()
     }
     const renewsKey = request.newIdempotencyKey || undefined
-    if (renewsKey) assertFeatureEnabled(context, 'newKeys', 'new_idempotency_key')
     if (!request.validateOnly) context.quotas.admitChanges(namespace)
     for (let attempt = 1; ; attempt += 1) {
       const read = await readTask(context, changes, call)

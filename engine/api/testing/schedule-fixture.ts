@@ -11,7 +11,7 @@ import { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
-import { commandLevel, oldestLevel } from '#engine/cluster/metadata/feature-levels'
+import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { Router } from '#engine/cluster/router'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { ScheduleDriver } from '#engine/leader/schedules/schedule-driver'
@@ -58,12 +58,7 @@ export class ScheduleFixture {
   readonly warnings: string[] = []
   /** The types of the events that were sent to the metadata group. */
   readonly emittedEvents: string[] = []
-  /**
-   * Set this to false to simulate a rolling upgrade, in which an older node may become the shard's
-   * leader.
-   */
-  allowsNewFields = true
-  /** The cluster's feature level otherwise. Commands lose the fields that are newer. */
+  /** The cluster's feature level. Commands lose the fields that are newer. */
   level: number = commandLevel
   /** The node whose disk is too full for new work, if there is one. */
   fullNode: number | undefined
@@ -95,7 +90,7 @@ export class ScheduleFixture {
       shards: new Map([[local.group, local]]),
       replicasOf: () => [],
       remote: () => Promise.reject(new Error('there is no other node')),
-      level: () => (this.allowsNewFields ? this.level : oldestLevel),
+      level: () => this.level,
     })
     const view = new ResourceView(store)
     const shardCount = (): number => 1
@@ -118,7 +113,6 @@ export class ScheduleFixture {
       clock,
       cache: new ScheduleCache({ calendars, random }),
       pauses: new ActivePauses({ table: () => store.table }, clock),
-      allowsOwedRuns: () => this.allowsNewFields,
       warn: (message) => this.warnings.push(message),
     })
     const warn = (message: string): void => {

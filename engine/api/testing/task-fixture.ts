@@ -7,7 +7,6 @@ import type { NodeId } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { Router } from '#engine/cluster/router'
 import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { apiCodec, type MessageName } from '#proto'
@@ -20,18 +19,13 @@ export interface TaskFixture {
   readonly rpc: (method: string, request: object) => Promise<object>
 }
 
-/** Starts the fixture. `level` returns the cluster's feature level. */
-export async function startTaskFixture(
-  t: TestContext,
-  level: () => number = () => commandLevel,
-): Promise<TaskFixture> {
+export async function startTaskFixture(t: TestContext): Promise<TaskFixture> {
   const shard = await startSoloShard(t)
   const { clock, local } = shard
   const router = new Router({
     self: 1 as NodeId,
     clock,
     shards: new Map([[local.group, local]]),
-    level,
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })

@@ -14,12 +14,10 @@ const roundIntervalMs = 10 * 60_000
 /** An hour is bundled this long after its end, when its last uploads have arrived. */
 const settleMs = 10 * 60_000
 
-interface Context extends BackupJobContext {
-  /** Returns false while a node may still be rolled back to a version that cannot read bundles. */
-  readonly mayBundle: () => boolean
-}
-
-export function createBundlingJob(context: Context, configOf: () => BackupConfig): BackgroundJob {
+export function createBundlingJob(
+  context: BackupJobContext,
+  configOf: () => BackupConfig,
+): BackgroundJob {
   // The folders that this node has finished. A new leader lists each of them once more.
   let finished = new Set<string>()
   const run = async (): Promise<void> => {
@@ -44,7 +42,7 @@ export function createBundlingJob(context: Context, configOf: () => BackupConfig
     everyMs: roundIntervalMs,
     waitsForPeak: true,
     failure: 'the archive was not bundled; restores read more files until it is',
-    isEnabled: () => configOf().continuous && context.mayBundle(),
+    isEnabled: () => configOf().continuous,
     run,
   })
 }

@@ -43,10 +43,7 @@ const retryDelayMsMax = 30 * 60_000
  * frequent backups would crowd other operations out of the list.
  */
 const operationsKeptMax = 20
-/**
- * The interval between warnings while no backup can start, for example before an upgrade is
- * finalized.
- */
+/** The interval between warnings while no backup can start. */
 const warningIntervalMs = 60_000
 
 const kind = 'OPERATION_KIND_BACKUP'

@@ -41,7 +41,7 @@ export interface PartRequest {
    * because anyone who can write to the location could replace them.
    */
   readonly recipients?: readonly string[]
-  /** How long the answer may wait for the part to end. Older nodes answer at once. */
+  /** How long the answer may wait for the part to end. */
   readonly waitMs?: number
 }
 
@@ -76,8 +76,7 @@ export class BackupWriter {
   private readonly self: number
   private readonly clock: Clock
   private readonly openStore: OpenStore
-  /** Returns undefined while a node may return to a version that cannot decompress. */
-  private readonly chooseCompression: () => Compress | undefined
+  private readonly compress: Compress
   private readonly background: BackgroundScheduler
   private readonly jobs = new Map<string, Job>()
 
@@ -85,10 +84,10 @@ export class BackupWriter {
     self: number,
     background: BackgroundScheduler,
     openStore: OpenStore,
-    chooseCompression: () => Compress | undefined,
+    compress: Compress,
   ) {
     this.background = background
-    this.chooseCompression = chooseCompression
+    this.compress = compress
     this.self = self
     this.clock = background.clock
     this.openStore = openStore
@@ -181,10 +180,7 @@ export class BackupWriter {
     try {
       const { recipients = [] } = order
       const content = { chunks: cut.chunks(0), writer: `node-${this.self}`, recipients, wrote }
-      return await writePart(
-        { store, backupId, file },
-        { ...content, compress: this.chooseCompression() },
-      )
+      return await writePart({ store, backupId, file }, { ...content, compress: this.compress })
     } finally {
       await cut.close()
     }

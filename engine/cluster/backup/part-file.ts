@@ -53,7 +53,7 @@ export interface PartContent {
   readonly writer: string
   /** The public age keys to encrypt to. If there are none, the part is not encrypted. */
   readonly recipients: readonly string[]
-  /** If this is absent, the part is not compressed, and every version can read it. */
+  /** If this is absent, the part is not compressed. */
   readonly compress?: Compress | undefined
   /** Called and awaited after each chunk with the bytes so far. If it rejects, the write aborts. */
   readonly wrote: (bytes: number) => Promise<void>

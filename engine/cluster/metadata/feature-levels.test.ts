@@ -37,8 +37,8 @@ test('TOPOLOGY-13: a command waits until every node has said that it knows it', 
   assert.deepEqual(nodesBelow(mixed, 7), [2, 3], 'one is old, one was not heard')
   assert.ok(isKnown(mixed, 'SetDrain'), 'what all versions know')
   assert.throws(
-    () => assertKnown(mixed, 'ics_url'),
-    /node 2, 3 has not reported support for ics_url/,
+    () => assertKnown(mixed, 'joinToken'),
+    /node 2, 3 has not reported support for joinToken/,
   )
 })
 
@@ -65,12 +65,12 @@ test('a new cluster has the features of its founder before the other nodes have 
 
 test('TOPOLOGY-18: what is newer than what was finalized waits, and so does nothing else', () => {
   const held = known({ finalized: 6 })
-  assert.throws(() => assertKnown(held, 'ics_url'), /"schedctl cluster finalize" enables/)
+  assert.throws(() => assertKnown(held, 'joinToken'), /"schedctl cluster finalize" enables/)
   assertKnown(held, 'clusterPause')
-  assertKnown(known({ finalized: commandLevel }), 'ics_url')
+  assertKnown(known({ finalized: commandLevel }), 'joinToken')
   assert.deepEqual(
-    [6, 7, commandLevel].map((finalized) =>
-      allowsAt(computeClusterLevel(known({ finalized })), 'localDays'),
+    [7, 8, commandLevel].map((finalized) =>
+      allowsAt(computeClusterLevel(known({ finalized })), 'packedState'),
     ),
     [false, true, true],
   )

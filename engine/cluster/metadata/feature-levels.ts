@@ -15,7 +15,6 @@ import {
   oldestLevel,
   shardsSince,
 } from '#base/feature-levels'
-import type { ResourceField } from '#engine/catalog/resource-store'
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { NodeHealth } from './journal.ts'
@@ -32,15 +31,8 @@ export function allowsAt(level: number, feature: ShardFeature): boolean {
   return level >= shardsSince[feature]
 }
 
-/** A command, a resource kind, or a field or event that older nodes would drop. */
-export type Known =
-  | MetadataCommand['type']
-  | ResourceKind
-  | ResourceField
-  | 'FORECAST_LATE'
-  | 'newNodeId'
-  | 'archiveBundles'
-  | 'catalogRows'
+/** A command, a resource kind, or a record of the metadata group that older nodes would misread. */
+export type Known = MetadataCommand['type'] | ResourceKind | 'newNodeId' | 'catalogRows'
 
 /** A name in the table that is not `Known` would never be looked up, so the compiler refuses it. */
 type Misspelt = Record<Exclude<keyof typeof metadataSince, Known>, never>

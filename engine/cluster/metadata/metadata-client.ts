@@ -5,7 +5,7 @@
 import { pack, unpack } from 'msgpackr'
 import { type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import type { ResourceField, ResourceStore } from '#engine/catalog/resource-store'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import type {
   ChangeResources,
   ResourceOutcome,
@@ -63,10 +63,6 @@ export class MetadataClient implements ResourceStore {
           reject(new SchedulerError('NO_LEADER', 'the metadata group has no leader at the moment'))
       })
     })
-  }
-
-  assertKnown(field: ResourceField): void {
-    this.options.assertKnown(field)
   }
 
   async change(set: ChangeResources, timeoutMs: number): Promise<ResourceOutcome> {

@@ -229,7 +229,6 @@ test('a schedule that can not be evaluated harms no other, and is logged (SCHEDU
   const warned: string[] = []
   const clock = new FrozenClock()
   const driver = new ScheduleDriver({
-    allowsOwedRuns: () => true,
     due: () => shell.due,
     clock,
     cache,

@@ -46,8 +46,8 @@ export interface StepBounds {
   readonly runsMax: number
   readonly looksMax: number
   /**
-   * Whether all nodes support `isOwed`, which makes piled-up runs wait for each other instead of
-   * being subject to the overlap policy (SCHEDULE-12).
+   * Whether piled-up runs wait for each other instead of being subject to the overlap policy
+   * (SCHEDULE-12). It is false only for plans that make no late runs.
    */
   readonly allowsOwedRuns: boolean
 }

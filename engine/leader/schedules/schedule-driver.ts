@@ -41,7 +41,6 @@ export interface ScheduleDriverOptions {
   readonly due: () => DueTasks
   readonly clock: Clock
   readonly cache: ScheduleCache
-  readonly allowsOwedRuns: () => boolean
   /** The pauses in force. Without them, nothing counts as paused. */
   readonly pauses?: Pick<ActivePauses, 'pausedScopeOf'>
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -82,7 +81,7 @@ export class ScheduleDriver {
         nowMs: asOfMs,
         runsMax: runsMax - runs,
         looksMax: Math.min(looksMax - looks, stepLimits.looksMax),
-        allowsOwedRuns: this.options.allowsOwedRuns(),
+        allowsOwedRuns: true,
       })
       if (planned === undefined) continue
       const step = this.isHeld(schedule) ? { ...planned.step, isHeld: true } : planned.step

@@ -117,7 +117,6 @@ export function assembleShard(
     minimumLevel,
     passGapMsMax: choosePassGapMsMax(clock),
     schedules: shared.schedules,
-    allowsOwedRuns: () => node.allows('owedRuns'),
     warn: node.warn,
     auditNode: node.environment.auditsFully === true ? () => shared.limits.audit() : undefined,
     onMismatch: (mismatch) => {

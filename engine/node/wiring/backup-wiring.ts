@@ -20,9 +20,7 @@ export function createStoreOpener(node: NodeContext): OpenStore {
 
 export function createBackupWriter(node: NodeContext): BackupWriter {
   const compress = node.environment.backups?.compress ?? compressOffThread
-  return new BackupWriter(node.self, node.background, createStoreOpener(node), () =>
-    node.allows('compressedBackups') ? compress : undefined,
-  )
+  return new BackupWriter(node.self, node.background, createStoreOpener(node), compress)
 }
 
 export function createArchiver(node: NodeParts): Archiver {

@@ -29,7 +29,7 @@ import type { LeaderJobContext } from '#engine/api/service/leader-job'
 import { listAllWorkers } from '#engine/api/workers/list-workers'
 import type { OperationKind } from '#engine/catalog/operation-record'
 import { ResourceView } from '#engine/catalog/resource-view'
-import { commandLevel, isKnown } from '#engine/cluster/metadata/feature-levels'
+import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { reportedRaftGroupStatus } from '#engine/cluster/metadata/raft-group-status'
 import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
@@ -117,7 +117,6 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     config: () => node.config,
     onRecovered: () => backups.noteLocationRecovered(),
   })
-  const mayBundle = () => isKnown(raftGroup.levels, 'archiveBundles')
   const steps = operationSteps({
     ...context,
     stopTimeoutMs: node.config.timing.stopTimeoutMs,
@@ -143,8 +142,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     storesTransfers,
     isPostponing,
   })
-  const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
-  const forecast = new ForecastWatch({ ...context, mayEmit })
+  const forecast = new ForecastWatch(context)
   const downloads = new IcalDownloads(context)
   const calendars = new CalendarRefresher({ ...context, downloads })
   const ofHealth = { ...context, readFindings: () => readFindings(node) }
@@ -161,7 +159,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     ...checker.backgroundJobs(),
     backupLocation.backgroundJob(),
     createRecoveryStampJob(context, () => node.config),
-    createBundlingJob({ ...ofBackups, mayBundle }, backupConfig),
+    createBundlingJob(ofBackups, backupConfig),
     createRebalanceJob({
       ...context,
       isOn: () => node.config.cluster.autoRebalance,

@@ -117,7 +117,7 @@ async function backUpNext(context: BackupStepContext, order: BackupRun, text: st
   const { bytes, part, problem } = current
   if (part !== undefined) return next({ tries: 0, parts: [...parts, part] }, 1)
   // A writer holds its answer back, so that the next part begins as soon as this one has ended.
-  // Only a failure or an older node leaves anything of the interval.
+  // Only a failure leaves anything of the interval.
   await pause(clock, Math.max(0, askedMs + pollIntervalMs - clock.monotonicMs()))
   const grown = cursor.grown?.bytes === bytes ? cursor.grown : { bytes, atMs: clock.wallMs() }
   const isStalled = clock.wallMs() - grown.atMs > stalledMs + chunkTimeMs(order)

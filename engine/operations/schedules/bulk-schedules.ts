@@ -14,7 +14,7 @@ import {
   isDeleted,
   reasonOf,
 } from '../runner/bulk-step.ts'
-import { unconditional, assertFeatureEnabled } from '#engine/api/request/shard-calls'
+import { unconditional } from '#engine/api/request/shard-calls'
 import type { OperationStep, OperationSteps } from '#engine/api/operations/operation-page'
 import {
   checkBulk,
@@ -69,9 +69,6 @@ async function start(
   if (filter === null) v.add('filter', 'is required; an empty one means every schedule')
   compileScheduleFilter(context, v, filter)
   v.check()
-  if (filter?.scheduleIdContains) {
-    assertFeatureEnabled(context, 'scheduleSearch', 'filter.schedule_id_contains')
-  }
   const details = { ...started.details, filter: apiCodec('ScheduleFilter').encode(filter ?? {}) }
   const selection = describeSelection('ScheduleFilter', filter)
   return await startOperation(context, { ...started, selection, namespace, details }, options, call)

@@ -4,7 +4,6 @@
 //   SCHEDULE-10. A page of the operation may be processed twice. No occurrence runs twice, because
 //       its task's key is derived from its time.
 
-import { rulesSince } from '#base/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
@@ -168,8 +167,7 @@ export function backfillStep(context: TimesContext): OperationStep {
         : await findTimesWithoutRun(context, name, times, options)
       for (const { nominalMs } of life.buffer) open.delete(nominalMs)
       const page = { ...buildPage(plan, []), succeeded: open.size }
-      const mayWait = isBuffering && context.router.level >= rulesSince.backfillsWaitForRoom
-      if (!mayWait || request.dryRun) return page
+      if (!isBuffering || request.dryRun) return page
       const previousMs = cursor === '' ? undefined : Number(cursor)
       const covered = addCoveredTimes(
         before,

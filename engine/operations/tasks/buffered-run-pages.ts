@@ -32,10 +32,7 @@ export function withBufferedRuns(context: ShardContext, listTasks: List): List {
     const { request, afterId, limit } = page
     const filter = request.details['filter'] as TaskFilter
     const isPastBuffer = afterId !== '' && !afterId.startsWith(bufferCursorPrefix)
-    const feature = filter.scheduleId ? 'cancelBufferedRuns' : 'cancelAllBufferedRuns'
-    if (isPastBuffer || (afterId === '' && !context.router.allows(feature))) {
-      return await listTasks(page)
-    }
+    if (isPastBuffer) return await listTasks(page)
     const { records, nextAfterId } = await listBufferedRuns(context, page, filter)
     if (nextAfterId !== undefined) return { records, nextAfterId }
     const rest = await listTasks({ ...page, afterId: '', limit: limit - records.length })

@@ -12,11 +12,7 @@ import { apiLimits } from '#proto'
 import { startOperation } from '#engine/api/operations/operation-service'
 import type { CallContext } from '#engine/api/request/context'
 import type { Methods } from '#engine/api/request/methods'
-import {
-  assertFeatureEnabled,
-  buildCommandGuards,
-  readShard,
-} from '#engine/api/request/shard-calls'
+import { buildCommandGuards, readShard } from '#engine/api/request/shard-calls'
 import { checkPolicyChange, encodePolicyChange } from '#engine/api/tasks/input/policy-change'
 import { describeSuperseder, RelatedTasks } from '#engine/api/tasks/reads/related-tasks'
 import { warnOfDroppedSignals } from '#engine/api/tasks/calls/signal-warnings'
@@ -50,9 +46,7 @@ const allowedStates = /_(?:COMPLETED|FAILED|CANCELLED|EXPIRED)$/
 
 export const bulkRerunMethods: Methods<'OperationService'> = {
   async BulkRerunTasks(context, request, call) {
-    assertFeatureEnabled(context, 'reruns', 'BulkRerunTasks')
     const { skipCompensated } = request
-    if (skipCompensated) assertFeatureEnabled(context, 'skipCompensated', 'skip_compensated')
     const v = new Violations()
     checkPolicyChange(v, '', request)
     if (request.filter?.states.some((state) => !allowedStates.test(state))) {
@@ -67,7 +61,7 @@ export const bulkRerunMethods: Methods<'OperationService'> = {
       filter,
       ...encodePolicyChange(request),
       skipCompensated,
-      linksCopies: context.router.allows('lineages'),
+      linksCopies: true,
       unlinkedReruns: listUnlinkedReruns(context.store.table, selected.namespace),
     }
     const kind = 'OPERATION_KIND_RERUN_TASKS'
@@ -78,7 +72,6 @@ export const bulkRerunMethods: Methods<'OperationService'> = {
 
 export const rerunMethods: Methods<'TaskService', TaskContext> = {
   async RerunTask(context, request, call) {
-    assertFeatureEnabled(context, 'lineages', 'RerunTask')
     const v = new Violations()
     const { requestHash } = buildCommandGuards(context, v, 'rerun', request)
     const name = locateTask(context, v, request)

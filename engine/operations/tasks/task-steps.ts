@@ -16,7 +16,7 @@ import {
   isDeleted,
   reasonOf,
 } from '../runner/bulk-step.ts'
-import { unconditional, assertFeatureEnabled } from '#engine/api/request/shard-calls'
+import { unconditional } from '#engine/api/request/shard-calls'
 import type {
   BulkPage,
   Listed,
@@ -37,7 +37,6 @@ import { type BulkEdit, labelEdit, policyEdit } from './bulk-edits.ts'
 import { type Preview, noteSnoozed, previewCancels, previewDeletions } from './bulk-previews.ts'
 import {
   type FamilyOrder,
-  hasDeferredTasks,
   listInOrder,
   waitersFirst,
   waitersLast,
@@ -90,7 +89,6 @@ export const bulkTaskMethods: Methods<'OperationService'> = {
   },
 
   async BulkUpdateTaskPolicy(context, request, call) {
-    assertFeatureEnabled(context, 'policyChanges', 'BulkUpdateTaskPolicy')
     const v = new Violations()
     if (!changesPolicy(request)) v.add('attempt_timeout', 'is required without a retry_policy')
     checkPolicyChange(v, '', request)
@@ -144,9 +142,7 @@ function createDeadLetterMethod(kind: OperationKind, what: string) {
     const v = new Violations()
     const namespace = checkBulk(v, request)
     const { queueId, options, overrides = null, onDifference, onlySettled = false } = request
-    if (onlySettled) assertFeatureEnabled(context, 'lineages', 'only_settled')
     const { skipCompensated = false } = request
-    if (skipCompensated) assertFeatureEnabled(context, 'skipCompensated', 'skip_compensated')
     if (request.filter === null && queueId === '') {
       v.add('filter', 'is required without a queue_id; an empty one means every dead letter')
     }
@@ -295,13 +291,7 @@ function createTaskStep(
       if (order === undefined || page.onlyCounts) return list(page.afterId)
       const needsChange = (task: TaskRecord): boolean =>
         commandFor(task, page.request, context.clock.wallMs()) !== undefined
-      // Process tasks in dependency order only once all nodes support it, or if that has already
-      // begun. An older node could not resume the operation from such a cursor.
-      const feature = commandFor === deleteCommand ? 'orderedDeletes' : 'familyOrder'
-      const isOrdered = context.router.allows(feature) || hasDeferredTasks(page.afterId)
-      return isOrdered
-        ? listInOrder({ list, needsChange, order }, page.afterId)
-        : list(page.afterId)
+      return listInOrder({ list, needsChange, order }, page.afterId)
     },
     read: (page, keys) => readTasks(context, page, keys),
     async change(page, tasks) {

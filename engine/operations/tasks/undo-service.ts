@@ -13,12 +13,7 @@ import { checkBulk, startOperation } from '#engine/api/operations/operation-serv
 import { assertDiskHasRoom } from '#engine/api/request/disk-admission'
 import type { Methods } from '#engine/api/request/methods'
 import { notFound, refresh } from '#engine/api/request/resource-calls'
-import {
-  assertFeatureEnabled,
-  buildWriteRequest,
-  deadlineOf,
-  locate,
-} from '#engine/api/request/shard-calls'
+import { buildWriteRequest, deadlineOf, locate } from '#engine/api/request/shard-calls'
 import { checkNamespace } from '#engine/api/request/validate'
 import type { UncancelDetails } from './uncancel-step.ts'
 
@@ -26,7 +21,6 @@ const cancellingKinds = /_(CANCEL_TASKS|PURGE_QUEUE|DELETE_QUEUE)$/
 
 export const undoMethods: Methods<'OperationService'> = {
   async UncancelTasks(context, request, call) {
-    assertFeatureEnabled(context, 'undo', 'UncancelTasks')
     const { cancelledBy: id, rerun: reruns, groupIds, options } = request
     const v = new Violations()
     const namespace = checkBulk(v, { ...request, filter: null })
@@ -51,7 +45,6 @@ export const undoMethods: Methods<'OperationService'> = {
   },
 
   async UndeleteTasks(context, request, call) {
-    assertFeatureEnabled(context, 'undo', 'UndeleteTasks')
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     checkCount(v, 'records', request.records)

@@ -89,7 +89,7 @@ export async function listInOrder(scan: OrderedScan, cursor: string): Promise<Li
  * Returns whether the operation has deferred a task, in which case its cursor is JSON. Until then
  * it uses the shard's own cursor, which never starts with a brace.
  */
-export function hasDeferredTasks(cursor: string): boolean {
+function hasDeferredTasks(cursor: string): boolean {
   return cursor.startsWith('{')
 }
 

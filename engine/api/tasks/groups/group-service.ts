@@ -9,7 +9,6 @@ import { idOf, type NewChild } from '#machine'
 import type { CallContext } from '#engine/api/request/context'
 import type { Methods } from '#engine/api/request/methods'
 import {
-  assertFeatureEnabled,
   computeRequestHash,
   isRefused,
   type Located,
@@ -47,7 +46,6 @@ const readPerCallMax = 100
 
 export const groupMethods: Methods<'TaskService', TaskContext> = {
   async CreateGroup(context, request, call) {
-    assertFeatureEnabled(context, 'groups', 'CreateGroup')
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
     const task = withJobPolicy(context.view, '', required(v, 'task', request.task))
@@ -90,7 +88,6 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
   },
 
   async AddChildren(context, request, call) {
-    assertFeatureEnabled(context, 'groups', 'AddChildren')
     const v = new Violations()
     checkRequestId(v, request.requestId)
     const parent = locateTask(context, v, request)

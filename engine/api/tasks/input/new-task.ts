@@ -61,7 +61,7 @@ export function buildNewTask(
   const namespace = checkNamespace(v, `${path}namespace`, references.namespace)
   const reservation = parseDedupe(task, namespace, { violations: v, path, nowMs })
   checkOrdered(v, path, task)
-  checkChosenId(context, v, path, task)
+  checkChosenId(v, path, task)
   const id = task.taskId || newTaskId(context.random, task, origin, reservation)
   if (formerId !== undefined) checkFormerId(v, path, { formerId, id, reservation })
   const name = locate(context, namespace, formerId ?? id)
@@ -104,17 +104,9 @@ const noBytes = new Uint8Array(0)
 /** Matches the ids that we give to tasks with an ordering or dedupe key, and to copies. */
 const formerIdPattern = /^(?:[od]-[0-9a-f]{26}@[0-9a-f]{32}|[\w.:~-]{1,200}@rerun-[0-9a-f]{16})$/
 
-function checkChosenId(context: TaskContext, v: Violations, path: string, task: WireTask): void {
-  const { taskId, ifExists } = task
-  if (!taskId) return
-  const problem = findTaskIdProblem(taskId)
-  if (problem !== undefined) return v.add(`${path}task_id`, problem)
-  // Older nodes take such a task for a run, and would remove it with its schedule's old runs. They
-  // do know former ids, as long as those replace nothing.
-  const isKnown = formerIdPattern.test(taskId) && ifExists !== 'IF_EXISTS_REPLACE'
-  if (!taskId.includes('@') || isKnown || context.router.allows('derivedIds')) return
-  const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
-  v.add(`${path}task_id`, `cannot contain "@" yet: ${remedy}`)
+function checkChosenId(v: Violations, path: string, { taskId }: WireTask): void {
+  const problem = taskId ? findTaskIdProblem(taskId) : undefined
+  if (problem !== undefined) v.add(`${path}task_id`, problem)
 }
 
 /**

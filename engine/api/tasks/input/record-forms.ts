@@ -40,7 +40,7 @@ export async function recordForms(
   tasks: readonly { readonly namespace: string; readonly input?: JobForm | undefined }[],
   call: CallContext,
 ): Promise<void> {
-  const { store, view, clock, router } = context
+  const { store, view, clock } = context
   // Of the clients that write forms, only that for Node speaks gRPC.
   const language = call.userAgent === undefined ? 'node' : detectLanguage(call.userAgent)
   const isSeen = (key: string, form: string): boolean =>
@@ -56,7 +56,7 @@ export async function recordForms(
     if (input === undefined || writes.length === writesPerCallMax) continue
     const { job, form } = input
     const key = joinKey(namespace, job)
-    if (isSeen(key, form) || !router.allows('seenForms')) continue
+    if (isSeen(key, form)) continue
     // The task has not been validated yet.
     const isValid = namePatterns.handler.test(job) && formPattern.test(form)
     if (!isValid || view.namespace(namespace) === undefined) continue

@@ -9,14 +9,8 @@ import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { CallContext, ServiceContext } from '#engine/api/request/context'
-import { assertFeatureEnabled } from '#engine/api/request/shard-calls'
 import { connectionsOf } from './message-input.ts'
-import {
-  changesPolicy,
-  checkPolicyChange,
-  findTimeoutProblem,
-  withPolicy,
-} from './policy-change.ts'
+import { checkPolicyChange, findTimeoutProblem, withPolicy } from './policy-change.ts'
 import {
   assertNotDraining,
   checkReferences,
@@ -79,13 +73,6 @@ export async function admitOverrides(
   const secrets = listSecretReferences(overrides ?? {})
   await resolveSecrets(context, { namespace, secrets }, { violations: v, path }, call)
   v.check()
-  if (overrides?.host) assertFeatureEnabled(context, 'failureCauses', `${path}host`)
-  if (overrides?.newIdempotencyKey)
-    assertFeatureEnabled(context, 'newKeys', `${path}new_idempotency_key`)
-  if (overrides && changesPolicy(overrides)) {
-    const name = overrides.attemptTimeout ? 'attempt_timeout' : 'retry_policy'
-    assertFeatureEnabled(context, 'policyChanges', path + name)
-  }
   if (!overrides?.queue) return
   const destination = { namespace, queue: overrides.queue }
   await resolveReferences(context, [destination], call)

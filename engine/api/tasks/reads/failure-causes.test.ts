@@ -112,10 +112,6 @@ test('FAILURE-1: groups differ by path and response, and a filter selects exactl
   assert.deepEqual(await idsOf(fixture, { errorContains: 'Invoice-V2' }), selected[0])
   // Released clients build a group's filter from its receiver and status.
   assert.partialDeepStrictEqual(await groupsOf(fixture, false), [{ deadLetterCount: '6' }])
-
-  fixture.allowsNewFields = false
-  assert.partialDeepStrictEqual(await groupsOf(fixture), [{ deadLetterCount: '6', causeId: '' }])
-  await assert.rejects(idsOf(fixture, { causeId: groups[0]?.causeId }), /cluster finalize/)
 })
 
 test('a viewer cannot search responses', async (t) => {

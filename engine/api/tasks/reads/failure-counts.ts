@@ -33,7 +33,7 @@ export const failureMethods: Methods<'TaskService'> = {
     }
     v.check()
     const filter = await resolveFilter(context, namespace, given, call)
-    const byCause = request.byCause && context.router.allows('failureCauses')
+    const { byCause } = request
     const scanMax = scanLimitPerShard(context.shardCount())
     const query = { namespace, filter, scanMax, byCause, stale: isStale(request) }
     const countOnAllShards = async (more: Pick<FailureQuery, 'listed'>): Promise<FailureGroups> =>

@@ -40,20 +40,3 @@ test('conditions that are empty, or in another syntax, are refused', async (t) =
     await assert.rejects(cancel, { code: 'INVALID_ARGUMENT' })
   }
 })
-
-test('nothing that an older node would misread is accepted during an upgrade', async (t) => {
-  const fixture = await ScheduleFixture.start(t)
-  fixture.allowsNewFields = false
-  const change = { attemptTimeout: { seconds: 60 } }
-  const calls: [string, object][] = [
-    ...reads.map((method): [string, object] => [method, { filter }]),
-    ['OperationService/BulkCancelTasks', { filter }],
-    ['QueueService/PurgeDeadLetters', { filter }],
-    ['OperationService/BulkRerunTasks', { filter: {} }],
-    ['OperationService/BulkUpdateTaskPolicy', { filter: {}, ...change }],
-    ['QueueService/RedriveDeadLetters', { filter: {}, overrides: change }],
-  ]
-  for (const [method, request] of calls) {
-    await assert.rejects(fixture.ask(method, request), { code: 'UPGRADE_NOT_FINALIZED' }, method)
-  }
-})

@@ -9,12 +9,7 @@ import { looksLikeHost } from '#engine/shard/query/task-plan'
 import { namePatterns } from '#proto'
 import { grantsRole } from '#engine/api/access/roles'
 import type { CallContext, ServiceContext } from '#engine/api/request/context'
-import {
-  assertFeatureEnabled,
-  locate,
-  onEveryShard,
-  readShard,
-} from '#engine/api/request/shard-calls'
+import { locate, onEveryShard, readShard } from '#engine/api/request/shard-calls'
 import { familyPrefix } from '../groups/child-id.ts'
 
 /** Returns the filter to send to the shards. The namespace `-` means all namespaces. */
@@ -24,17 +19,8 @@ export async function resolveFilter(
   filter: TaskFilter,
   call: CallContext,
 ): Promise<TaskFilter> {
-  if (filter.payload !== undefined) admitPayloadSearch(context, namespace, call)
-  if (filter.causeId !== undefined)
-    assertFeatureEnabled(context, 'failureCauses', 'filter.cause_id')
-  if (filter.retryingKinds !== undefined)
-    assertFeatureEnabled(context, 'retryingKinds', 'filter.retrying_kinds')
-  if (filter.awaitedSignal !== undefined)
-    assertFeatureEnabled(context, 'signals', 'filter.awaited_signal')
+  if (filter.payload !== undefined) admitPayloadSearch(namespace, call)
   const parentNumber = await readParentNumber(context, namespace, filter, call)
-  // Add nothing until all nodes are upgraded. An older leader would ignore the two flags below, so
-  // a bulk operation would apply them on only some shards.
-  if (!context.router.allows('failureCauses')) return filter
   // Searching response bodies requires the right to read them, since repeated searches would reveal
   // a response letter by letter.
   const searchesResponse = filter.errorContains !== undefined && mayReadResults(call, namespace)
@@ -51,14 +37,13 @@ export async function resolveFilter(
 }
 
 /** Even a count needs the right to read payloads, since counts reveal one letter by letter. */
-function admitPayloadSearch(context: ServiceContext, namespace: string, call: CallContext): void {
+function admitPayloadSearch(namespace: string, call: CallContext): void {
   if (!mayReadResults(call, namespace)) {
     const where = namespace === '-' ? 'all namespaces' : `namespace ${namespace}`
     const message = `${call.actor} may not search payloads: it needs the role editor in ${where}`
     const metadata = { role: 'editor', namespace: namespace === '-' ? '' : namespace }
     throw new SchedulerError('PERMISSION_DENIED', message, { metadata })
   }
-  assertFeatureEnabled(context, 'payloadSearch', 'filter.payload')
 }
 
 async function readParentNumber(
@@ -68,7 +53,6 @@ async function readParentNumber(
   call: CallContext,
 ): Promise<number | undefined> {
   if (parentId === undefined) return undefined
-  assertFeatureEnabled(context, 'groups', 'filter.parent_id')
   const { shard, key } = locate(context, namespace, parentId)
   return (await readShard(context, shard, { tasks: [key] }, call)).tasks[0]?.number
 }

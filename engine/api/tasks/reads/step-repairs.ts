@@ -115,7 +115,6 @@ export function listStepWarnings(
 /** Says which of a dead letter's waits have got a signal since it failed, or may still get one. */
 export function explainLateSignals(
   task: TaskRecord,
-  acceptsLateSignals: boolean,
 ): { readonly code: string; readonly message: string }[] {
   if (task.state !== 'FAILED') return []
   const { list } = task.extra?.steps ?? noSteps
@@ -126,7 +125,7 @@ export function explainLateSignals(
     const what = `the signal ${JSON.stringify(answered.name)} has come since it failed`
     explanations.push({ code: 'REDRIVE_NEEDED', message: `${what}, and a redrive delivers it` })
   }
-  if (open !== undefined && acceptsLateSignals) {
+  if (open !== undefined) {
     const what = `its wait for the signal ${JSON.stringify(open.name)} has timed out`
     const message = `${what}, and a redrive repeats that timeout unless the signal is sent first`
     explanations.push({ code: 'ACCEPTS_LATE_SIGNAL', message })

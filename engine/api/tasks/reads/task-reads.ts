@@ -151,10 +151,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     const countOf = (state: VisibleTaskState): number =>
       answers.reduce((sum, answer) => sum + (answer.byState[state] ?? 0), 0)
     const states = [...countedStates, 'READY' as const].filter((state) => countOf(state) > 0).sort()
-    // Older leaders do not count snoozes, and no filter could select them yet.
-    const snoozed = context.router.allows('retryingKinds')
-      ? answers.reduce((sum, answer) => sum + (answer.snoozed ?? 0), 0)
-      : 0
+    const snoozed = answers.reduce((sum, answer) => sum + (answer.snoozed ?? 0), 0)
     const byState = states.map((state) => ({
       state: `TASK_STATE_${state}` as const,
       count: String(countOf(state)),
@@ -174,7 +171,7 @@ async function explainRerun(
   if (read.task.endedAtMs === 0) return []
   const related = await RelatedTasks.forCall(context, read, call).load([read.task])
   const superseder = related.findSuperseder(read.task)
-  const ofSignals = explainLateSignals(read.task, context.router.allows('lateSignals'))
+  const ofSignals = explainLateSignals(read.task)
   const ofSteps = [...listStepWarnings(related, read.task), ...ofSignals].map((one) => ({
     ...one,
     time: null,
