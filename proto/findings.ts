@@ -222,12 +222,6 @@ function judgeVersions({ nodes, clusterVersion: used }: Status): Finding[] {
   return [...tooOld, createFinding('UPGRADE_PENDING', message, { severity: 'INFO', warnings: [] })]
 }
 
-/** Reads a warning of a node before 0.10.0, which sends only sentences. */
-export function classifyReleasedWarning(text: string): FindingKind {
-  if (text.startsWith('it cannot reach ')) return 'HOST_UNREACHABLE'
-  return text.startsWith('it is drained') ? 'NODE_DRAINED' : 'NODE_SICK'
-}
-
 export function describePause(pause: MessageOutputs['PauseInfo'] | null): string {
   const why = pause?.reason ? ` (${pause.reason})` : ''
   const expiry = pause?.until ? ' or the pause expires' : ''

@@ -5,7 +5,6 @@
 
 import { createMetadataEvent } from '#engine/cluster/metadata/journal'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
-import { SchedulerError } from '#engine/kernel/errors'
 import { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { namespaceOf } from '#machine'
@@ -62,7 +61,7 @@ export class ForecastWatch {
         // during peak load.
         waitsForPeak: true,
         failure,
-        run: () => this.round().catch(ignoreOlderNodes),
+        run: () => this.round(),
       }),
     ]
   }
@@ -93,11 +92,6 @@ export class ForecastWatch {
     // Keep the earlier findings until the counts are complete.
     this.#late = isLowerBound(span, parts) ? new Map([...this.#late, ...late]) : late
   }
-}
-
-/** Swallows the error from shard leaders that lack the forecast call during a rolling upgrade. */
-function ignoreOlderNodes(error: unknown): void {
-  if (!(error instanceof SchedulerError && error.code === 'UNIMPLEMENTED')) throw error
 }
 
 function describeLatePeriod({ capacity, fromMs, taskCount, delayMs }: LatePeriod): string {

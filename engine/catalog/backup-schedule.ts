@@ -25,12 +25,12 @@ export interface BackupSchedule {
   readonly consecutiveFailures: number
   /** The total number of failed backups, failed deletions of old ones, and broken chains. */
   readonly failureCount: number
-  // Version 0.6.0 does not set the remaining properties, but it keeps them when it writes.
+  // A record that version 0.6.0 has written lacks the remaining properties.
   /** Why the last backup failed, if it did. */
   readonly lastError?: string | undefined
   /** Where the last successful backup went, as `describeDestination` puts it. */
   readonly destination?: string | undefined
-  /** The location of the last successful backup. Version 0.7.0 does not update it. */
+  /** The location of the last successful backup. It may be outdated if 0.7.0 made that backup. */
   readonly location?: string | undefined
   /** True if an operator may have fixed a failure, so the next backup skips its backoff. */
   readonly isRetryAsked?: boolean | undefined

@@ -37,10 +37,7 @@ export interface NodeCallTable {
   digests: Call<{ group: number; from: number }, StateHashAnswer>
   /** Returns these shards' summed activity counts (shard/activity.ts), from a time bucket on. */
   activity: Call<{ groups: readonly number[]; from: number }, ActivityAnswer>
-  /**
-   * Returns one namespace's counts. It is a separate call, so that an older node refuses it
-   * instead of ignoring the namespace.
-   */
+  /** Returns one namespace's counts. */
   namespaceActivity: Call<
     { groups: readonly number[]; from: number; namespace: string },
     ActivityAnswer
@@ -110,8 +107,8 @@ export interface LeaseOffer {
   readonly group: RaftGroupId
   readonly destination: string
   readonly lease: OfferedLease
-  /** Whether the attempt may wait for a connection. Nodes of 0.10.0 ignore this and `trialOf`. */
-  readonly mayQueue?: boolean | undefined
+  /** Whether the attempt may wait for a connection. */
+  readonly mayQueue: boolean
   /** The node that wants to be told if this request is answered (DIVERT-7). */
   readonly trialOf?: NodeId | undefined
 }

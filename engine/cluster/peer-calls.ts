@@ -81,14 +81,10 @@ export function createRemoteShardCaller(transport: PeerNetwork, from: NodeId): R
       const isBrief = hasSmallAnswer({ name, request })
       return callPeer(transport, { kind, from, to, shard, body, timeoutMs, isBrief })
     }
-    try {
-      return await decodeAnswer(await send(call), (request) => {
-        const read = send({ name: 'read', request })
-        return call.name === 'write' ? afterWrite(read) : read
-      })
-    } catch (error) {
-      throw isUnknownToFirstRelease(error) ? createUnknownCallError() : error
-    }
+    return await decodeAnswer(await send(call), (request) => {
+      const read = send({ name: 'read', request })
+      return call.name === 'write' ? afterWrite(read) : read
+    })
   }
 }
 
@@ -109,20 +105,10 @@ function hasSmallAnswer({ name, request }: ShardRequest): boolean {
   return name === 'awaitWork' || name === 'permits' || name === 'requestReport'
 }
 
-/**
- * Recognises how a 0.1.0 node fails on a call that it does not know: it tries to encode an
- * undefined response, and returns the resulting TypeError.
- */
-function isUnknownToFirstRelease(error: unknown): boolean {
-  if (!(error instanceof SchedulerError) || error.code !== 'INTERNAL') return false
-  return error.message.startsWith("Cannot destructure property 'tasks' of")
-}
-
-/** Callers before 0.8.0 send no `bytesMax`, and need all records in one response. */
 export function decodeRequest(body: Uint8Array): ShardRequest & { readonly bytesMax: number } {
-  const wire = unpack(body) as { type: string; bytesMax?: number; [wireName: string]: unknown }
+  const wire = unpack(body) as { type: string; bytesMax: number; [wireName: string]: unknown }
   const name = namesByWire.get(wire.type) as ShardCallName | undefined
   if (name === undefined) throw createUnknownCallError()
   const request = wire[wire.type] as ShardRequest['request']
-  return { name, request, bytesMax: wire.bytesMax ?? Infinity }
+  return { name, request, bytesMax: wire.bytesMax }
 }

@@ -28,7 +28,6 @@ export interface PeerState {
   readonly isDiskFull: boolean
   /** The highest feature level that the peer supports. */
   readonly commandLevel: number
-  /** Versions before 0.9.0 send none. */
   readonly vitals: WireVitals | undefined
 }
 

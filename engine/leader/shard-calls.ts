@@ -1,5 +1,4 @@
 // Defines the calls to a shard. local-shard.ts and shard-queries.ts implement them.
-// Several optional fields are missing from the responses of nodes with an older release.
 
 import type { CommandFields } from '#engine/shard/codec/command-codec'
 import type { DeadCursor, DeadLetterQuery } from '#engine/shard/query/dead-letters'
@@ -94,16 +93,13 @@ export interface WriteAnswer {
   readonly throttleMsPerTask?: number
   /** The router sets this if an earlier try of the write may have been applied. */
   readonly isResent?: boolean
-  /**
-   * Whether each of a read's `dedupeKeys` is still reserved, even if its task is gone. A 0.6.0 node
-   * leaves it out.
-   */
+  /** Whether each of a read's `dedupeKeys` is still reserved, even if its task is gone. */
   readonly areReserved?: readonly boolean[]
   /** The reason why each task waits. It is set only for a read on the leader. */
   readonly holds?: readonly (WaitReason | undefined)[]
-  /** Whether each task waits for memory. Older nodes would not understand it as a reason. */
+  /** Whether each task waits for memory. */
   readonly lackMemory?: readonly boolean[]
-  /** Whether each task waits for other hosts' handshakes, which is no reason to them either. */
+  /** Whether each task waits for other hosts' handshakes. */
   readonly awaitHandshakes?: readonly boolean[]
 }
 
@@ -114,10 +110,7 @@ export interface ReadRequest extends Consistency {
   readonly wait?: TaskWait
   /** If true, `holds` includes details that cost further reads. */
   readonly explains?: boolean
-  /**
-   * Also returns the tasks that hold these dedupe keys, after the other tasks. A 0.5.0 node leaves
-   * them out.
-   */
+  /** Also returns the tasks that hold these dedupe keys, after the other tasks. */
   readonly dedupeKeys?: readonly string[]
 }
 
@@ -154,7 +147,7 @@ export interface ListAnswer {
   readonly schedules: readonly ScheduleRecord[]
   /** Where the next page starts, or undefined if this is the last page. */
   readonly nextAfterId: string | undefined
-  /** The number of tasks read, matching or not. A 0.8.0 node leaves it out. */
+  /** The number of tasks read, matching or not. */
   readonly scanned?: number
   readonly clockMs: number
 }

@@ -11,10 +11,7 @@ export interface EventsRequest {
   readonly limit: number
   /** Waits this long for an event if there is none. */
   readonly waitMs: number
-  /**
-   * A filter for backward reads. An older node ignores it, so the caller must still filter the
-   * answer.
-   */
+  /** A coarse filter for backward reads. The caller must still filter the answer. */
   readonly sieve?: EventPrefilter
 }
 

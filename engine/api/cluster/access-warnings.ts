@@ -12,10 +12,7 @@ export interface NodeAccess {
    * node did not answer.
    */
   readonly rootKeyId: string | undefined
-  /**
-   * The security risks that the node reports about itself. Undefined if it did not answer or runs
-   * version 0.5.0 or older.
-   */
+  /** The security risks that the node reports about itself, or undefined if it did not answer. */
   readonly exposures?: readonly Exposure[] | undefined
 }
 

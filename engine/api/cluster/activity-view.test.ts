@@ -17,7 +17,6 @@ const startMs = 1_800_000_000_000
 interface Replica {
   readonly leads: boolean
   readonly rates: QueueRateTracker
-  readonly isOlder?: boolean
 }
 
 interface Asked {
@@ -28,10 +27,10 @@ interface Asked {
 /** A cluster of one shard, whose replicas are these. */
 function clusterOf(replicas: readonly Replica[], nowMs: number): ApiNode {
   const status = (node: number): object => {
-    const { leads, rates, isOlder } = replicas[node - 1] as Replica
+    const { leads, rates } = replicas[node - 1] as Replica
     const countsSinceMs = rates.activity.sinceMs
     const namespaceCountsSinceMs = Math.max(countsSinceMs, rates.namespaceActivity.sinceMs)
-    const tasks = { countsSinceMs, ...(isOlder !== true && { namespaceCountsSinceMs }) }
+    const tasks = { countsSinceMs, namespaceCountsSinceMs }
     return { groups: [{ group: 1, leads, tasks }] }
   }
   const activity = (node: number, { from, namespace }: Asked): object => {
@@ -128,16 +127,6 @@ test('a namespace has its own counts, also where a clock went back', async () =>
   const other = await ofNamespace(cluster, 'shop-2')
   assert.deepEqual([startsOf(other), other.steps[1]?.latencyP99], [[1, 0, 2], null])
   assert.deepEqual(startsOf(await ofNamespace(cluster, 'sho')), [0, 0, 0])
-})
-
-test('a shard that only older nodes hold is said to be missing', async () => {
-  const nowMs = startMs + 2 * stepMs - 1
-  const older = { leads: true, rates: busyBook(startMs, nowMs), isOlder: true }
-  const none = await ofNamespace(clusterOf([older], nowMs), 'shop')
-  assert.deepEqual([startsOf(none), none.missingShardCount], [[0], 1])
-  const newer = { leads: false, rates: busyBook(startMs + stepMs, nowMs) }
-  const some = await ofNamespace(clusterOf([older, newer], nowMs), 'shop')
-  assert.deepEqual([startsOf(some), some.missingShardCount], [[10], 0])
 })
 
 test('with many namespaces the history gets shorter, and stays exact', async () => {

@@ -9,11 +9,10 @@ import {
   formatPauseWarning,
   refusesWrites,
 } from '#engine/catalog/cluster-pause'
-import type { NodeFinding, NodeReport } from '#engine/cluster/metadata/node-status'
+import type { NodeReport } from '#engine/cluster/metadata/node-status'
 import { drainOf } from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
 import {
-  classifyReleasedWarning,
   createFinding,
   describePause,
   type Finding,
@@ -75,9 +74,8 @@ function readReport(node: NodeView, report: NodeReport | undefined): Finding[] {
   const late = `${name} is alive, but did not report its status in time`
   if (report === undefined) return [createFinding('REPORT_LATE', late, { nodeId })]
   const damage = `${name} has quarantined damaged files: check its disk, then delete them`
-  const own = report.findings ?? report.warnings.map(readReleasedWarning)
   return [
-    ...own.map(({ kind, subject = '', text, isSuspicion }) =>
+    ...report.findings.map(({ kind, subject = '', text, isSuspicion }) =>
       createFinding(kind, `${name}: ${text}`, { nodeId, subject, ...(isSuspicion && noProblem) }),
     ),
     ...listMemoryFindings(nodeId, report),
@@ -98,10 +96,6 @@ function findUnheardStart(node: NodeView, reports: ClusterView['reports']): Find
   if (own === undefined || unaware.length === 0) return []
   const text = `${formatNode(node)} has started, but has not answered node ${unaware.join(', ')}`
   return [createFinding('NODE_STARTING', text, { nodeId, subject: 'peers', ...noProblem })]
-}
-
-function readReleasedWarning(text: string, at: number): NodeFinding {
-  return { kind: classifyReleasedWarning(text), subject: String(at + 1), text }
 }
 
 /** Adds that a dead node's replicas will be rebuilt elsewhere (cluster/metadata/replacer.ts). */

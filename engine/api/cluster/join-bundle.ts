@@ -23,8 +23,8 @@ export interface JoinBundle {
    */
   readonly notCopied: readonly string[]
   /**
-   * The `backup` section, without the names of its files, which are in `files`. Its settings are
-   * also in `notCopied`, because versions before 0.7.0 ignore this field.
+   * The `backup` section, without the names of its files, which are in `files`. It is missing
+   * if one of those cannot be read, so its settings are always in `notCopied` too.
    */
   readonly backup?: Section
 }

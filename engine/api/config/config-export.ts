@@ -41,8 +41,7 @@ export async function exportResources(
 ): Promise<Output<'ExportResourcesResponse'>> {
   const { kinds, selector, afterKey, ...paging } = checkRequest(request)
   const [kind, following] = kinds
-  // Skip the page of notification rules if there are none. During an upgrade no rules exist yet,
-  // and the next page might be requested from an older node that does not know this kind.
+  // Skip the page of notification rules if there are none.
   if (following?.field === 'rule') await refresh(context, call)
   const isSkipped = following?.field === 'rule' && context.store.table.countOf('rule') === 0
   const nextKind = isSkipped ? undefined : following

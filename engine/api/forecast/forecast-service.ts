@@ -2,7 +2,6 @@
 // finds the schedules and queues that cause the peak load. A request may include a "what-if": a
 // hypothetical change to schedules, whose effect the forecast then shows.
 
-import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { mergeSources, type RunSource } from '#engine/leader/forecast/run-plan'
@@ -28,7 +27,6 @@ export const forecastMethods: Methods<'ScheduleService', ServiceContext & Capaci
     const request = runValidation((v) => checkForecast(v, wire, context.clock.wallMs()))
     await checkNames(context, request, call)
     const { parts, prediction, capacities } = await predict(context, request, call)
-    assertWhatIfSupported(request, parts)
     const forecast = {
       startTime: toTimestamp(request.fromMs),
       step: toDuration(request.stepMs),
@@ -71,17 +69,6 @@ function askShards(context: ShardContext, query: ForecastQuery, call: CallContex
   return onEveryShard(context, call, (shard, deadlineMs) =>
     context.router.call(shard, 'forecast', query, deadlineMs),
   )
-}
-
-/**
- * Rejects a what-if that selects schedules by time zone or jitter unless all shard leaders support
- * that. An older node would ignore the selection and simulate the change on too many schedules.
- */
-function assertWhatIfSupported({ whatIf }: ForecastRequest, parts: readonly ShardForecast[]): void {
-  const isNarrow = whatIf && (whatIf.timeZone !== '' || whatIf.currentJitterMs !== undefined)
-  if (isNarrow !== true || parts.every((part) => part.narrowsWhatIf)) return
-  const message = 'a what-if by time zone or current jitter needs version 0.6.0 on every node'
-  throw new SchedulerError('UNIMPLEMENTED', message)
 }
 
 /**

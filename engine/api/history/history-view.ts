@@ -61,10 +61,7 @@ export async function readHistory(
   return sums.toPart()
 }
 
-/**
- * Asks each node which periods its replicas cover. Nodes of version 0.5.0 reject the call and are
- * left out.
- */
+/** Asks each node which periods its replicas cover. */
 async function fetchReplicaCoverage(
   { calls, nodes }: HistorySources,
   tier: number,

@@ -5,7 +5,6 @@
 
 import { hash53 } from '#engine/kernel/hash'
 import type { Finding } from '#proto/findings'
-import { lateDefaultMs } from '../forecast/prediction.ts'
 import {
   formatCount,
   formatNames,
@@ -27,7 +26,7 @@ function describeRaftGroups(ids: readonly number[]): string {
 }
 
 export function findIncompleteChecks(survey: Survey, isForecastMissing: boolean): Problem[] {
-  const { unreadShards, unfinishedShards, olderShards, unseenLateMs } = survey
+  const { unreadShards, unfinishedShards } = survey
   const problems: Problem[] = []
   const add = (
     name: string,
@@ -61,21 +60,13 @@ export function findIncompleteChecks(survey: Survey, isForecastMissing: boolean)
       remedy: 'Ask again in a minute.',
     })
   }
-  if (olderShards.length > 0) {
-    add('version', olderShards.length, {
-      title: `an older version leads ${describeShards(olderShards)}`,
-      detail: 'It does not report missed runs, failing schedules, receivers and missing workers.',
-      remedy: 'Finish the upgrade.',
-    })
-  } else if (unfinishedShards.length > 0) {
+  if (unfinishedShards.length > 0) {
     add('schedules', unfinishedShards.length, {
       title: `the schedules of ${describeShards(unfinishedShards)} are still being checked`,
       remedy: 'Ask again in a moment.',
     })
   }
-  // A leader of version 0.7.0 examines only the oldest of its due tasks.
-  const mayHideLate = unseenLateMs > lateDefaultMs && survey.longestLateMs > lateDefaultMs
-  if (survey.isCounting || mayHideLate) {
+  if (survey.isCounting) {
     add('backlog', 0, {
       title: 'the due tasks have not all been counted',
       detail: 'More queues may be late than are listed, and their counts may be too low.',

@@ -264,17 +264,13 @@ test('PROBLEM-1: a shard that does not answer is the first problem, and hides no
   await assert.rejects(p.acknowledge('unchecked/shards'), /cannot be acknowledged/)
 })
 
-test('PROBLEM-2: an answer that is not whole, or of an older version, is not fine', () => {
-  const old = { queues: [], paused: [], unseenLateMs: 0, hasAllPaused: true }
-  const whole = { ...old, missed: [] }
+test('PROBLEM-2: an answer that is not whole is not fine', () => {
+  const whole = { queues: [], paused: [], missed: [], unseenLateMs: 0, hasAllPaused: true }
   const idsOf = (...answers: ConstructorParameters<typeof Survey>[0]): string[] =>
     findIncompleteChecks(new Survey(answers), false).map(({ id }) => id)
   assert.deepEqual(idsOf(whole, whole), [])
-  assert.deepEqual(idsOf(whole, old), ['unchecked/version'])
   assert.deepEqual(idsOf(whole, { ...whole, hasAllPaused: false }), ['unchecked/schedules'])
   assert.deepEqual(idsOf(whole, { ...whole, isCounting: true }), ['unchecked/backlog'])
-  const queues = [['a/q', 0, 0, 0, 0, hourMs, '']] as const
-  assert.deepEqual(idsOf({ ...whole, queues, unseenLateMs: hourMs }), ['unchecked/backlog'])
 })
 
 test('a dead node is one problem, whatever number of shards it leaves short', () => {

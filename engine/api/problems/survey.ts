@@ -78,14 +78,11 @@ export class Survey {
   readonly unreadShards: readonly number[]
   /** Shards whose leader has yet to read all its schedules and missed runs. */
   readonly unfinishedShards: readonly number[]
-  /** Shards whose leader runs an older version, which reports only some of the statistics. */
-  readonly olderShards: readonly number[]
   /** An upper bound on the delay of any due tasks that the shards did not inspect. */
   readonly unseenLateMs: number
   /** Whether some shard is still counting its due tasks. */
   readonly isCounting: boolean
   /** The longest time that any inspected task has been overdue. */
-  longestLateMs = 0
   private readonly queues = new Map<string, Map<string, QueueTotals>>()
   private readonly receivers = new Map<string, ReceiverStats[]>()
   private readonly workers: ReadonlyMap<string, readonly ListedWorker[]>
@@ -99,7 +96,6 @@ export class Survey {
       answers.flatMap((answer, at) => (holds(answer) ? [at + 1] : []))
     this.unreadShards = shardsWhere((answer) => answer === undefined)
     this.unfinishedShards = shardsWhere((answer) => answer?.hasAllPaused === false)
-    this.olderShards = shardsWhere((answer) => answer !== undefined && answer.missed === undefined)
     this.isCounting = answers.some((answer) => answer?.isCounting === true)
     this.unseenLateMs = Math.max(0, ...answers.map((answer) => answer?.unseenLateMs ?? 0))
     this.workers = Map.groupBy(workers, ({ namespace }) => namespace)
@@ -139,7 +135,6 @@ export class Survey {
       totals.started += started
       totals.failed += failed
       totals.lateMs = Math.max(totals.lateMs, lateMs)
-      this.longestLateMs = Math.max(this.longestLateMs, lateMs)
       totals.blockedHost ||= blockedHost
     }
     for (const { queue, count } of answer.settled ?? []) {

@@ -61,7 +61,7 @@ export function toGroupError(
 
 /**
  * Explains why an earlier group's child still exists. `keeper` is the task that prevents its
- * deletion. Leaders of version 0.6.0 do not report that task.
+ * deletion, if the shard has named one.
  */
 function adviseOnLeftover(keeper: string | undefined): string {
   const task = keeper === undefined ? 'a task of that group' : `task ${idOf(keeper)}`

@@ -86,10 +86,7 @@ export function decodeToken<Fields extends readonly unknown[]>(
   return undefined
 }
 
-/**
- * Refuses a token whose position names a shard, if a restore has since multiplied the shards.
- * Tokens of 0.8.0 do not say how many there were.
- */
+/** Refuses a token whose position names a shard, if a restore has since multiplied the shards. */
 export function checkTokenShards(v: Violations, then: number | undefined, now: number): void {
   if (then === undefined || then === now) return
   v.add('page_token', 'is from before the shards were multiplied; start again without it')

@@ -22,10 +22,9 @@ export interface ListedWorker
   readonly seenAtMs: number
   readonly nodeId: number
   readonly draining: boolean
-  /** Nodes of version 0.5.0 omit this field and `polls`. */
   readonly overdueCount?: number
   readonly polls?: boolean
-  /** The further queues in which it runs its jobs (JOB-6). Nodes before 0.8.0 omit this. */
+  /** The further queues in which it runs its jobs (JOB-6). */
   readonly adoptedQueues?: readonly string[]
 }
 

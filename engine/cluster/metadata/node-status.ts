@@ -22,7 +22,7 @@ export interface DiskReport {
   /** The free space of the file system that holds the data directory. */
   readonly diskFreeBytes: number
   readonly diskUsedBytes: number
-  /** The number of log files and state stores set aside as damaged. Older builds omit it. */
+  /** The number of log files and state stores set aside as damaged. */
   readonly quarantinedCount?: number
 }
 
@@ -39,7 +39,7 @@ export interface MemoryShortage extends Omit<MemoryUse, 'kind'> {
   readonly kind: MemoryUse['kind'] | 'backlog'
   /** Each `namespace/queue` of whose due tasks only a part fits into memory. */
   readonly cappedQueues?: readonly string[]
-  /** The queues that take most of a backlog's memory. Nodes before 0.11.0 leave this out. */
+  /** The queues that take most of a backlog's memory. */
   readonly largestQueues?: readonly string[]
   readonly isCritical: boolean
 }
@@ -69,41 +69,30 @@ export interface ReachedLimit {
 export interface NodeReport extends DiskReport {
   readonly startedMs: number
   readonly memoryBytes: number
-  /** Version 0.8.0 omits it. */
   readonly memoryShortages?: readonly MemoryShortage[]
-  /**
-   * Versions before 0.12.0 omit it. It is not one of `memoryShortages`, because those versions
-   * would list it as a problem.
-   */
+  /** Unlike `memoryShortages`, this is not listed as a problem. */
   readonly memoryExcess?: MemoryExcess | undefined
-  /**
-   * Versions before 0.11.0 omit it. It is not part of `findings`, because 0.10.0 takes a finding of
-   * an unknown kind for a sickness, and would stop a rolling upgrade.
-   */
   readonly reachedLimits?: readonly ReachedLimit[]
-  /** True if the disk is too full for new work. Older builds omit it. */
+  /** True if the disk is too full for new work. */
   readonly isDiskFull?: boolean
   /** True if the node is full and stores no more entries of its shards (SPACE-8). */
   readonly isWithdrawn?: boolean
   readonly tzdataVersion: string
   readonly attempts?: ExecutorReport
-  /** Identifies the node's root key, or is '' if authentication is off. Older builds omit it. */
+  /** Identifies the node's root key, or is '' if authentication is off. */
   readonly rootKeyId?: string | undefined
-  /** The insecure settings in the node's configuration. Older builds omit it. */
+  /** The insecure settings in the node's configuration. */
   readonly exposures?: readonly Exposure[]
-  /** Older builds omit it. */
   readonly backup?: BackupReport | undefined
   /** The 99th percentile latency of recent synced log writes. It is absent if there were none. */
   readonly writeP99Ms?: number | undefined
-  /** Older builds omit it. */
   readonly load?: { readonly utilization: number; readonly isPeak: boolean; readonly debt: number }
   /** When each peer last answered the node's ping, by the node's own clock. */
   readonly heard?: readonly (readonly [node: number, atMs: number])[]
-  /** The process of each node that this one has last heard. Versions before 0.10.0 omit it. */
+  /** The process of each node that this one has last heard. */
   readonly sessions?: readonly (readonly [node: number, sessionId: number])[]
-  /** Versions before 0.10.0 omit it. */
-  readonly findings?: readonly NodeFinding[]
-  /** The texts of the findings that block a restart. An older `cluster health` fails on each. */
+  readonly findings: readonly NodeFinding[]
+  /** The texts of the findings that block a restart. */
   readonly warnings: readonly string[]
   /** One report for each Raft group of which the node has a replica. */
   readonly groups: readonly RaftGroupReport[]
@@ -113,13 +102,13 @@ interface BackupReport {
   readonly isScheduled: boolean
   /** With continuous backup, every write before this time is archived. */
   readonly archivedMs?: number
-  /** Identifies the node's backup location and encryption keys. Version 0.6.0 omits it. */
+  /** Identifies the node's backup location and encryption keys. */
   readonly destination?: string
-  /** Identifies the settings and keys that a recovery file needs. Version 0.7.0 omits it. */
+  /** Identifies the settings and keys that a recovery file needs. */
   readonly fingerprints?: Fingerprints
   /** Only the leader of the metadata group reports this. */
   readonly proof?: BackupProof | undefined
-  /** Only a location that is a directory has this. Versions before 0.12.0 omit it. */
+  /** Only a location that is a directory has this. */
   readonly directory?: LocationReport | undefined
 }
 
@@ -156,7 +145,7 @@ export interface RaftGroupReport {
   readonly lastTerm?: number
   readonly commit: number
   readonly applied: number
-  /** The approximate size of the replica's stored state. Older builds omit it. */
+  /** The approximate size of the replica's stored state. */
   readonly stateBytes?: number
   /** True while a joint membership change is in progress. */
   readonly isChanging: boolean
@@ -173,12 +162,12 @@ export interface MemberReport {
    * The member's last replicated log index. A follower knows only its own, and reports others as 0.
    */
   readonly match: number
-  /**
-   * True if the member answers its leader, and is not stalled. Versions before 0.11.0 read only
-   * this field, and so do not count on a stalled member either.
-   */
+  /** True if the member answers its leader, and is not stalled. */
   readonly heard: boolean // released name
-  /** True if the member lacks entries and stores none. Versions before 0.11.0 omit it. */
+  /**
+   * True if the member lacks entries and stores none. Only 0.12.0 reads it: without this field, it
+   * would watch each lagging member for up to two seconds before it answers.
+   */
   readonly isStalled?: boolean
   readonly takesSnapshot: boolean
   /** The snapshot that the reporting replica sends to this member, or is installing itself. */
@@ -190,16 +179,16 @@ export interface ShardReport {
   /** The next time that the shard's clock must reach. It is absent if no timer is pending. */
   readonly dueMs?: number | undefined
   readonly live: number
-  /** The estimated size of the stored tasks. Older builds omit it. */
+  /** The estimated size of the stored tasks. */
   readonly storedBytes?: number
   readonly ready: number
   readonly leases: number
-  /** The leases that wait for a receiver's report. Nodes before 0.9.0 do not count them. */
+  /** The leases that wait for a receiver's report. */
   readonly awaited?: number
   readonly digest?: IndexedStateHash | undefined
   /** When the replica began to count its activity. */
   readonly countsSinceMs?: number
-  /** When it began to count activity by namespace. Older nodes have no such counts and omit it. */
+  /** When it began to count activity by namespace. */
   readonly namespaceCountsSinceMs?: number
 }
 

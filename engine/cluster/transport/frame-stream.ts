@@ -6,10 +6,9 @@
 //
 //   length u32 | CRC-32 of the bytes u32 | bytes            (big-endian)
 //
-// The receiver answers the hello with one byte, `welcome`, or closes the connection. If it also
-// accepts calls on this connection (stream-calls.ts), it then sends an empty piece, and later their
-// responses. Releases up to 0.5.0 accept no calls, and ignore all but the first byte. From 0.10.0
-// on, the receiver also sends a `receipt` for the hello, and for whatever arrives later (NODE-10).
+// The receiver answers the hello with one byte, `welcome`, or closes the connection. It then sends
+// an empty piece to say that it accepts calls on this connection (stream-calls.ts), and later their
+// responses. It also sends a `receipt` for the hello, and for whatever arrives later (NODE-10).
 //
 // Other peer traffic uses gRPC, where a frame would take two or three turns of each event loop
 // instead of one (docs/internals/design/replication.md).
@@ -21,7 +20,7 @@ import { receiptDelayMs, StreamProgress } from './stream-progress.ts'
 /** Distinguishes these connections from gRPC's, which begin with `PRI * HTTP/2.0`. */
 export const preamble: Buffer = Buffer.from('sched frames 1\r\n')
 const welcome = 1
-/** Older senders read this as the response to a call that they have not made, and ignore it. */
+/** It has the form of a response to a call that was never made. */
 const receipt = Buffer.alloc(6)
 const headBytes = 8
 /** The maximum size of a piece. Senders split frames at 8 MiB, unless one entry is larger. */

@@ -115,7 +115,7 @@ test('NODE-5: a node that was removed after its stream began is not served', asy
   await assert.rejects(call('x'), /was removed/)
 })
 
-test('a peer that welcomes as 0.5.0 does is sent no calls', async (t) => {
+test('a peer is sent no calls until it has said that it accepts them', async (t) => {
   const server = createServer((socket) => socket.resume().end(Buffer.of(1))).listen(0, '127.0.0.1')
   t.after(() => server.close())
   await once(server, 'listening')

@@ -38,7 +38,6 @@ export interface WhatIf {
   readonly scheduleIds: readonly string[]
   readonly times: string
   readonly queue: string
-  /** Version 0.5.0 neither sends nor honours the filters `timeZone` and `currentJitterMs`. */
   readonly timeZone?: string
   readonly currentJitterMs?: number | undefined
   readonly jitterMs: number | undefined

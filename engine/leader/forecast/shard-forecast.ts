@@ -74,9 +74,7 @@ export interface ForecastQuery extends GroupQuery, Span {
 export interface ShardForecast extends Throughput {
   /** The waiting tasks by queue and slot, including those that are already due. */
   readonly taskSlots: readonly QueueSlots[]
-  /**
-   * The queues in `taskSlots` whose counts are estimated from a sample. Version 0.3.0 sends none.
-   */
+  /** The queues in `taskSlots` whose counts are estimated from a sample. */
   readonly sampledQueues?: readonly string[]
   /**
    * True if some tasks wait for other tasks. They have no due time yet, so they are not counted.
@@ -91,7 +89,7 @@ export interface ShardForecast extends Throughput {
   readonly approximateCount: number
   readonly changedIds: readonly string[]
   readonly changedCount: number
-  /** True if the node honours a what-if's filters for time zone and current jitter. */
+  /** Only 0.12.0 reads this. Without it, it refuses a what-if by time zone or current jitter. */
   readonly narrowsWhatIf?: true
   readonly queues: readonly QueueThroughput[]
   /**

@@ -59,7 +59,7 @@ export interface Burst {
 /** The measurements of a shard or a queue. They are sent between nodes. */
 export interface Throughput {
   readonly drain: Drain | undefined
-  /** The largest burst and the last two since the latest drain. Version 0.5.0 sends none. */
+  /** The largest burst and the last two since the latest drain. */
   readonly bursts?: readonly Burst[]
 }
 
@@ -69,7 +69,7 @@ export interface QueueThroughput extends Throughput {
   readonly queue: string
   /** The mean duration of a successful attempt, or undefined if there was none. */
   readonly attemptMs: number | undefined
-  /** The number of recent successful attempts for each host. Version 0.5.0 sends none. */
+  /** The number of recent successful attempts for each host. */
   readonly hosts?: readonly (readonly [host: string, count: number])[]
 }
 

@@ -22,9 +22,7 @@ export interface ShardQueueStats {
   readonly counts: readonly number[]
   readonly duePending: number
   readonly dueRetrying: number
-  /** A leader before 0.10.0 does not send this. */
   readonly snoozed?: number
-  /** A leader before 0.11.0 does not send this. */
   readonly settled?: SettledReport | undefined
   /** The due time of the oldest due task, or 0 if nothing is due. */
   readonly oldestDueMs: number
@@ -98,7 +96,6 @@ export function combineQueueStats(parts: readonly ShardQueueStats[]): QueueNumbe
   for (const [position, state] of countedStates.entries()) {
     byState[state] = sum(({ counts }) => counts[position] ?? 0)
   }
-  // A leader of version 0.7.0 estimates its due tasks, which may then exceed the counters.
   const reportedPending = sum((part) => part.duePending)
   const reportedRetrying = sum((part) => part.dueRetrying)
   const duePending = Math.min(reportedPending, byState.PENDING)

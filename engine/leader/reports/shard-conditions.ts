@@ -57,7 +57,7 @@ export interface ConditionsQuery {
   readonly readsDetails?: boolean
   /**
    * The details cover these receivers (`namespace/host`), and those that are in trouble on this
-   * shard. Without this field, and on nodes before 0.10.0, they cover all.
+   * shard. Without this field, they cover all.
    */
   readonly receivers?: readonly string[]
 }
@@ -68,20 +68,19 @@ export interface ShardConditions {
   readonly paused: readonly PausedGroup[]
   /** An upper bound on the lateness of the due tasks that have not been counted yet. */
   readonly unseenLateMs: number
-  /** True while a backlog is being counted. Version 0.7.0 does not send this. */
+  /** True while a backlog is being counted. */
   readonly isCounting?: boolean
   /** False while the first scan is running, so `paused`, `failing` and `missed` are incomplete. */
   readonly hasAllPaused: boolean
-  /** Version 0.5.0 sends neither this field nor the following ones. */
   readonly failing?: readonly ScheduleGroup<FailingSchedule>[]
   readonly missed?: readonly Missed[]
   readonly details?: readonly QueueDetails[]
   readonly receivers?: readonly (readonly [namespace: string, stats: readonly ReceiverStats[]])[]
-  /** This covers all queues, whatever the scopes. Version 0.7.0 does not send it. */
+  /** This covers all queues, whatever the scopes. */
   readonly unreadable?: readonly UnreadableCount[]
-  /** This covers all queues too. Versions before 0.12.0 do not send it. */
+  /** This covers all queues too. */
   readonly overruns?: readonly Overrun[]
-  /** The rows' `dead` includes these. Versions before 0.11.0 do not send them. */
+  /** The rows' `dead` includes these. */
   readonly settled?: readonly SettledReport[]
 }
 

@@ -7,9 +7,9 @@
 //   DIVERT-2. A request that may have arrived always counts, but its retry is offered to the
 //       other nodes, once.
 //   DIVERT-3. A node never sends under a lease that a peer may have taken.
-//   DIVERT-4. If a lease cannot move, the peer relays the attempt within it. A peer of 0.9.0 takes
-//       no lease, and a task gets no new one after its start deadline or maximum age. Otherwise one
-//       node's firewall would turn such tasks into dead letters.
+//   DIVERT-4. If a lease cannot move, the peer relays the attempt within it. A task gets no new
+//       lease after its start deadline or maximum age, so one node's firewall would otherwise turn
+//       such tasks into dead letters.
 //   DIVERT-5. A peer without a free connection to the host answers that it is busy, which costs no
 //       attempt. A retry then runs where it is.
 
@@ -21,7 +21,6 @@ import type { AttemptReport, RunningAttempt } from '#engine/delivery/attempt'
 import { isStaleConnection } from '#engine/delivery/failures'
 import type { HostConnections } from '#engine/delivery/host-connections'
 import { setBounded } from '#engine/kernel/caches'
-import { SchedulerError } from '#engine/kernel/errors'
 import { buildNotSentReport, type Sending } from '#engine/dispatch/executors/executor-session'
 import type { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { OfferedLease } from '#engine/dispatch/executors/steal-calls'
@@ -149,15 +148,13 @@ export class EgressFailover {
   }
 
   async answerOffer(offer: LeaseOffer): Promise<OfferAnswer> {
-    const { group, destination, lease, trialOf } = offer
+    const { group, destination, lease, mayQueue, trialOf } = offer
     const known = this.reachability.note(destination)
     const { isReached } = known
     if (known.refusesOffers) return { outcome: 'REFUSED', isReached }
     const [host = ''] = destination.split(credentialSeparator)
     const isWebhook = /^https?:/.test(idOf(host))
     const incoming = this.#incoming.get(host) ?? 0
-    // A peer of 0.10.0 never asks twice, and would count an attempt that it cannot send itself.
-    const mayQueue = offer.mayQueue ?? (lease.failedNodes.length > 0 || isReached)
     if (isWebhook && !mayQueue && this.#options.connections.countFree(host) <= incoming)
       return { outcome: 'BUSY', isReached, lacksConnection: true }
     if (trialOf !== undefined) known.offeredTrials.set(trialOf, lease.key)
@@ -286,7 +283,12 @@ export class EgressFailover {
     return answer !== 'MUST_RELAY' && answer?.outcome === 'TAKEN'
   }
 
-  async #offerTo(peer: NodeId, sending: Sending, move: Move, { mayQueue }: { mayQueue: boolean }) {
+  async #offerTo(
+    peer: NodeId,
+    sending: Sending,
+    move: Move,
+    { mayQueue }: { mayQueue: boolean },
+  ): Promise<OfferAnswer | 'MUST_RELAY' | undefined> {
     const { self, clock, sessionId } = this.#options
     const { group, task, attempt } = sending
     if (wouldEndIfReleased(task, clock.wallMs() + egressLimits.offerMs)) return 'MUST_RELAY'
@@ -295,17 +297,16 @@ export class EgressFailover {
     const lease = { key: task.key, sessionId, token: attempt.token, failedNodes: move.failedNodes }
     const trialOf = isTrial(sending, known) ? self : undefined
     const answer = await this.#ask(peer, { group, destination, lease, mayQueue, trialOf })
-    if (answer !== 'MUST_RELAY' && answer?.outcome === 'TAKEN') {
+    if (answer?.outcome === 'TAKEN') {
       this.movedCount += 1
       if (trialOf !== undefined) known.recordTrial()
     }
     return answer
   }
 
-  #ask(peer: NodeId, offer: LeaseOffer): Promise<OfferAnswer | 'MUST_RELAY' | undefined> {
+  #ask(peer: NodeId, offer: LeaseOffer): Promise<OfferAnswer | undefined> {
     const asked = this.#options.cluster().call(peer, 'offerLease', offer, egressLimits.offerMs)
-    return asked.catch((error: unknown) => {
-      if (error instanceof SchedulerError && error.code === 'UNIMPLEMENTED') return 'MUST_RELAY'
+    return asked.catch(() => {
       this.#silentUntilMs.set(peer, this.#options.clock.monotonicMs() + egressLimits.silentMs)
       return undefined
     })

@@ -17,7 +17,7 @@ const spikesMin = 2.5
 export interface Comparison {
   readonly self: number
   readonly own: WireVitals
-  /** The vitals of the peers that answer pings. Those of a peer before 0.9.0 are undefined. */
+  /** The vitals of the peers that answer pings. */
   readonly peers: ReadonlyMap<number, WireVitals | undefined>
   /** Smaller differences are noise. It is one Raft tick, so patient clusters tolerate more. */
   readonly noiseMs: number
@@ -84,7 +84,7 @@ export function findSlowDisk(comparison: Comparison, disk: DiskFacts): Symptom |
   )
   if (!disk.isStalling)
     return isThrottled ? { ...words, patienceMs: 6_000, severity: 'MILD' } : undefined
-  // Single writes vary more than medians. An older peer says so itself if its disk stalls too.
+  // Single writes vary more than medians.
   const isOdd = holdsForMostPeers(
     comparison,
     (peer) => own.writeMs > 2 * oddFactor * (peer?.writeMs ?? 0),

@@ -159,9 +159,7 @@ async function assertLocationIsShared(
   const { cluster, topology, isAlive } = context
   const nodes = topology().nodes.filter(({ id }) => isAlive(id as NodeId))
   const ask = (node: number): Promise<{ readonly problem?: string | undefined } | undefined> =>
-    cluster
-      .call(node, 'probeBackup', { location, backupId }, probeTimeoutMs)
-      .catch((error: SchedulerError) => (error.code === 'UNIMPLEMENTED' ? {} : undefined))
+    cluster.call(node, 'probeBackup', { location, backupId }, probeTimeoutMs).catch(() => undefined)
   const answers = await withProbe(store, backupId, () =>
     Promise.all(nodes.map(({ id }) => ask(id))),
   )

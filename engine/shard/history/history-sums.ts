@@ -47,7 +47,6 @@ export interface HistoryQuery extends Span {
 export interface HistoryPart {
   readonly queues: Totals
   readonly receivers: Totals
-  /** Nodes of version 0.8.0 do not count jobs. */
   readonly jobs?: Totals
   readonly steps: readonly Counts[]
   /** The positions in `steps` for which some counts may be missing. */

@@ -55,11 +55,11 @@ export interface FailureGroup extends Symptom {
   /** The number of dead letters, or of expired tasks if `kind` is EXPIRED. */
   readonly deadCount: number
   readonly retryingCount: number
-  /** How many of the retrying tasks are due. Version 0.5.0 does not send this field. */
+  /** How many of the retrying tasks are due. */
   readonly readyCount?: number
-  /** How many of the dead letters failed through other tasks. Versions before 0.7.0 omit this. */
+  /** How many of the dead letters failed through other tasks. */
   readonly dependentCount?: number
-  /** How many of the dead letters a rerun has settled. Versions before 0.11.0 omit this. */
+  /** How many of the dead letters a rerun has settled. */
   readonly settledCount?: number
   /** When the first task began to fail in this way. `lastMs` is the time of the newest failure. */
   readonly firstMs: number

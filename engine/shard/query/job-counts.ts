@@ -41,9 +41,6 @@ export interface CountedJobs {
   readonly cutQueues: readonly string[]
 }
 
-/** Nodes of version 0.8.0 add up these fields of every answer. */
-const noRecentTasks = { recent: 0, recentFailed: 0, timed: 0, durationSumMs: 0 } as const
-
 const columns: Readonly<Record<string, 'waiting' | 'running' | 'failed'>> = {
   PENDING: 'waiting',
   RETRYING: 'waiting',
@@ -74,7 +71,7 @@ export async function countJobs(
   ]
   const missed = areWhole.includes(false) ? queues.filter((queue) => pass.hasMissed(queue)) : []
   await pass.readQueues(missed, scanMax)
-  const jobs = [...pass.jobs.values()].map((counts) => ({ ...counts, ...noRecentTasks }))
+  const jobs = [...pass.jobs.values()]
   return { jobs, cutQueues: missed.filter((queue) => pass.hasMissed(queue)) }
 }
 

@@ -39,7 +39,7 @@ export interface NewestTasks extends Pick<TaskPage, 'tasks'> {
   readonly next: { readonly before: number; readonly createdAtMs: number } | null
   /** The creation index is not complete yet, and the tasks are too many to sort. */
   readonly isUnordered?: boolean
-  /** The number of index entries read, matching or not. A 0.8.0 node leaves it out. */
+  /** The number of index entries read, matching or not. */
   readonly scanned?: number
 }
 

@@ -20,7 +20,7 @@ export interface TaskCountQuery {
 
 export interface CountedTasks {
   readonly byState: Readonly<Record<string, number>>
-  /** How many of the RETRYING tasks have not failed. A leader before 0.11.0 does not send this. */
+  /** How many of the RETRYING tasks have not failed. */
   readonly snoozed?: number
   /** Counting stopped at a limit, so the true counts may be higher. */
   readonly lowerBound: boolean

@@ -25,7 +25,7 @@ export interface ScheduleGroup<Named> {
 export interface PausedSchedule {
   readonly id: string
   readonly reason: string
-  /** When the pause began. Version 0.5.0 sends neither this nor `sample`. */
+  /** When the pause began. */
   readonly sinceMs?: number
   readonly sample?: FailureSample | undefined
 }

@@ -4,7 +4,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createUnknownCallError } from '#engine/cluster/node-calls'
 import {
   connectionRefused,
   playScene,
@@ -206,8 +205,8 @@ function failOffers(scene: Scene, error: Error): void {
   }
 }
 
-/** Makes every node answer offers as 0.9.0 does, and then creates the task `t-0`. */
-function playWithOlderPeers(
+/** Creates the task `t-0`, whose start deadline is too near for its lease to move. */
+function playRelay(
   own: SceneAnswer,
   theirs: SceneAnswer,
   script: (scene: Scene) => Promise<void>,
@@ -217,28 +216,28 @@ function playWithOlderPeers(
   return playScene({ shards: 1, answer }, async (scene) => {
     await scene.pass(5)
     leader = await scene.leaderOf(1)
-    failOffers(scene, createUnknownCallError())
-    await scene.createTasks('t', 1, { retryPolicy: { maxAttempts: 1 } })
+    const startDeadline = { seconds: 1 }
+    await scene.createTasks('t', 1, { startDeadline, retryPolicy: { maxAttempts: 1 } })
     await scene.pass(1)
     await script(scene)
   })
 }
 
-test('DIVERT-4: an older peer relays the attempt, and a stop waits for that', () =>
-  playWithOlderPeers(connectionRefused, slowly, async (scene) => {
+test('DIVERT-4: a stop waits for an attempt that a peer relays', () =>
+  playRelay(connectionRefused, slowly, async (scene) => {
     await scene.cluster.machines[listTries(scene)[0].node - 1]?.process?.stop()
     await scene.start()
     await assertEnd(scene, 'COMPLETED', 2)
   }))
 
-test('DIVERT-4: the attempt counts if older peers fail too, or its lease has no time for them', async () => {
+test('DIVERT-4: the attempt counts if relaying peers fail too, or its lease has no time for them', async () => {
   const refused = connectionRefused
-  await playWithOlderPeers(refused, refused, (scene) => assertEnd(scene, 'FAILED', 3))
-  await playWithOlderPeers(silent, silent, (scene) => assertEnd(scene, 'FAILED', 1))
+  await playRelay(refused, refused, (scene) => assertEnd(scene, 'FAILED', 3))
+  await playRelay(silent, silent, (scene) => assertEnd(scene, 'FAILED', 1))
 })
 
 test('DIVERT-2: a relayed request whose connection breaks is not sent again', () =>
-  playWithOlderPeers(connectionRefused, { ...connectionRefused, outcome: 'BROKEN_OFF' }, (scene) =>
+  playRelay(connectionRefused, { ...connectionRefused, outcome: 'BROKEN_OFF' }, (scene) =>
     assertEnd(scene, 'FAILED', 2),
   ))
 

@@ -46,48 +46,33 @@ function findId(prefix: string, shard: number): string {
   return ids.find((id) => shardOf('default', id, 3) === shard) ?? assert.fail()
 }
 
-/** Removes the fields of an offer that 0.10.0 does not send. */
-function offerAsRelease(scene: Scene): void {
-  for (const { process } of scene.cluster.machines) {
-    const { egress } = process?.node?.shards ?? assert.fail()
-    const answer = egress.answerOffer.bind(egress)
-    egress.answerOffer = ({ group, destination, lease }) => answer({ group, destination, lease })
-  }
-}
-
 const failOnFirstNode = (failure: SceneAnswer) => (path: string, node: number) => {
   if (path === 'long') return { delayMs: 60_000 }
   return path === 'hard' && node === 1 ? failure : {}
 }
 const hard = { ...webhookTo('app', 'hard'), attemptTimeout: { seconds: 2 } }
 
-for (const isOld of [false, true]) {
-  const offers = isOld ? 'offers of 0.10.0' : 'current offers'
+test('DIVERT-5: a retry passes busy peers', async () => {
+  for (const [sender, ...busy] of [
+    [3, 2],
+    [1, 2, 3],
+  ]) {
+    await play(3, failOnFirstNode({ manner: 'hangs' }), async (scene) => {
+      await occupy(scene, busy)
+      await scene.createTasks('t', 1, { ...hard, taskId: findId('t', 1) })
+      await scene.pass(5)
+      assert.equal(scene.requests('t')[1]?.node, sender)
+    })
+  }
+})
 
-  test(`DIVERT-5: a retry passes busy peers, with ${offers}`, async () => {
-    for (const [sender, ...busy] of [
-      [3, 2],
-      [1, 2, 3],
-    ]) {
-      await play(3, failOnFirstNode({ manner: 'hangs' }), async (scene) => {
-        if (isOld) offerAsRelease(scene)
-        await occupy(scene, busy)
-        await scene.createTasks('t', 1, { ...hard, taskId: findId('t', 1) })
-        await scene.pass(5)
-        assert.equal(scene.requests('t')[1]?.node, sender)
-      })
-    }
-  })
-
-  test(`DIVERT-5: busy peers cost an unsent task no attempt, with ${offers}`, () =>
-    play(3, failOnFirstNode(connectionRefused), async (scene) => {
-      if (isOld) offerAsRelease(scene)
-      await occupy(scene, [2, 3])
-      const patient = { ...hard, ...oneAttempt, attemptTimeout: { seconds: 90 } }
-      await scene.createTasks('t', 1, { ...patient, taskId: findId('t', 1) })
-      await scene.waitUntil(() => listAnswered(scene, 't').length === 1)
-    }))
-}
+test('DIVERT-5: busy peers cost an unsent task no attempt', () =>
+  play(3, failOnFirstNode(connectionRefused), async (scene) => {
+    await occupy(scene, [2, 3])
+    const patient = { ...hard, ...oneAttempt, attemptTimeout: { seconds: 90 } }
+    await scene.createTasks('t', 1, { ...patient, taskId: findId('t', 1) })
+    await scene.waitUntil(() => listAnswered(scene, 't').length === 1)
+  }))
 
 test('DIVERT-2: a retry that a peer gives back unsent stays on its node', () =>
   play(

@@ -4,7 +4,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { NodeReport } from '#engine/cluster/metadata/node-status'
 import { playScene, type Scene } from '../scene.ts'
 import { checkAgreement } from './agreement.ts'
 
@@ -16,61 +15,38 @@ async function listBlamed(scene: Scene, kind: string): Promise<number[]> {
   return [...new Set(ofKind.map(({ nodeId }) => nodeId))]
 }
 
-/** Rewrites the reports that node 1 gets, so that they say only what 0.10.0 would. */
-function imitateOlderLeaders({ cluster }: Scene): void {
-  const calls = cluster.machines[0]?.process?.node?.cluster ?? assert.fail('node 1 is down')
-  const tryCall = calls.tryCall.bind(calls)
-  const downgrade = (report: NodeReport): NodeReport => ({
-    ...report,
-    groups: report.groups.map((group) => ({
-      ...group,
-      members: group.members.map(({ isStalled = false, ...one }) => ({
-        ...one,
-        heard: one.heard || isStalled,
-      })),
-    })),
-  })
-  calls.tryCall = async (to, name, request) => {
-    const answer = await tryCall(to, name, request)
-    return name === 'status' && answer ? (downgrade(answer as NodeReport) as never) : answer
-  }
-}
-
-for (const leaders of ['current', 'older']) {
-  test(`HEALTH-2: a follower of ${leaders} leaders counts only while it stores entries`, () =>
-    playScene({ shards: 2, timing }, async (scene) => {
-      const { network, machines } = scene.cluster
-      if (leaders === 'older') imitateOlderLeaders(scene)
-      const expectBehind = async (expected: number[], when: string): Promise<void> =>
-        assert.deepEqual(await listBlamed(scene, 'REPLICA_BEHIND'), expected, when)
-      await scene.pass(15)
-      await expectBehind([], 'the shards sleep')
-      const { disk } = machines[2] ?? assert.fail()
-      disk.slowness = 200
-      for (let count = 0; count < 20; count += 1, await scene.pass(0.3)) {
-        await scene.createTasks(`busy${count}`, 4)
-        await expectBehind([], 'node 3 is merely slow')
-      }
-      disk.slowness = 1
-      network.losingEntries.add(3)
-      await scene.createTasks('lost', 10)
-      await scene.pass(4)
-      await expectBehind([3], 'node 3 stores nothing')
-      for (const shardId of [1, 2]) {
-        const { shard } = await scene.call('GetShard', { shardId })
-        await scene.call('TransferLeader', {
-          shardId,
-          targetNodeId: shard?.leaderNodeId === 1 ? 2 : 1,
-        })
-      }
-      for (let count = 0; count < 10; count += 1, await scene.pass(0.5)) {
-        await expectBehind([3], 'the shards have new leaders')
-      }
-      network.losingEntries.clear()
-      await scene.pass(3)
-      await expectBehind([], 'node 3 has caught up')
-    }))
-}
+test('HEALTH-2: a follower counts only while it stores entries', () =>
+  playScene({ shards: 2, timing }, async (scene) => {
+    const { network, machines } = scene.cluster
+    const expectBehind = async (expected: number[], when: string): Promise<void> =>
+      assert.deepEqual(await listBlamed(scene, 'REPLICA_BEHIND'), expected, when)
+    await scene.pass(15)
+    await expectBehind([], 'the shards sleep')
+    const { disk } = machines[2] ?? assert.fail()
+    disk.slowness = 200
+    for (let count = 0; count < 20; count += 1, await scene.pass(0.3)) {
+      await scene.createTasks(`busy${count}`, 4)
+      await expectBehind([], 'node 3 is merely slow')
+    }
+    disk.slowness = 1
+    network.losingEntries.add(3)
+    await scene.createTasks('lost', 10)
+    await scene.pass(4)
+    await expectBehind([3], 'node 3 stores nothing')
+    for (const shardId of [1, 2]) {
+      const { shard } = await scene.call('GetShard', { shardId })
+      await scene.call('TransferLeader', {
+        shardId,
+        targetNodeId: shard?.leaderNodeId === 1 ? 2 : 1,
+      })
+    }
+    for (let count = 0; count < 10; count += 1, await scene.pass(0.5)) {
+      await expectBehind([3], 'the shards have new leaders')
+    }
+    network.losingEntries.clear()
+    await scene.pass(3)
+    await expectBehind([], 'node 3 has caught up')
+  }))
 
 for (const offsetMs of [400, -400]) {
   test(`HEALTH-3: a node whose clock is ${offsetMs} ms off blames only itself`, () =>
