@@ -75,7 +75,11 @@ if (inPart('1/2')) {
     await succeed(old, 1, 'node undrain 2')
     await old.run(firstRelease, [1, 2, 3])
     await awaitReady(old)
-    await ask(adminOf(old, 1), 'GET /v1/operations')
+    const readAudit = () => ask(adminOf(old, 1), 'GET /v1/auditEvents').catch(String)
+    assert.match(
+      JSON.stringify(await eventually('the audit log', readAudit, patiently)),
+      /UndrainNode/,
+    )
     await load.awaitMoreDeliveries()
     kills.push(...(await killAll(old)))
 
