@@ -6,7 +6,7 @@ import socket
 import ssl
 import weakref
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable
-from contextlib import AbstractAsyncContextManager
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from typing import Any, NamedTuple
 
 from schedd._addresses import SilentAddresses
@@ -78,6 +78,22 @@ async def run_shielded[T](work: Awaitable[T]) -> T:
     # Nobody reads an error that follows the cancellation, and asyncio would log it.
     task.add_done_callback(lambda done: done.cancelled() or done.exception())
     return await asyncio.shield(task)
+
+
+@asynccontextmanager
+async def _time_out_at(deadline: float) -> AsyncIterator[None]:
+    """Works like `asyncio.timeout`, but expires one turn of the loop later.
+
+    If the program has blocked the loop beyond the deadline, the response may have arrived long ago.
+    The extra turn lets the call read it, instead of failing although it has succeeded.
+    """
+    loop = asyncio.get_running_loop()
+    async with asyncio.timeout(None) as timeout:
+        timer = loop.call_later(deadline - monotonic(), timeout.reschedule, loop.time())
+        try:
+            yield
+        finally:
+            timer.cancel()
 
 
 class _Connection(NamedTuple):
@@ -152,7 +168,7 @@ class AsyncTransport:
         was_sent = False
         address = None
         try:
-            async with asyncio.timeout(deadline - monotonic()), pool.slots:
+            async with _time_out_at(deadline), pool.slots:
                 connection = pool.take_idle(endpoint, tls)
                 if connection is None:
                     opened, address = await connect_async(endpoint, self._silent)
