@@ -129,19 +129,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
-  // An operator may have to remove several dead nodes before the migration. The records of those
-  // operations must then stay as an older release would have written them (MIGRATION-1).
-  const mayStart = (kind: OperationKind) =>
-    !node.isMigrating || kind === 'OPERATION_KIND_REMOVE_NODE'
-  const storesTransfers = () => !node.isMigrating
-  const isPostponing = () => node.background.load.defers('interruptible')
-  const operations = new OperationRunner({
-    ...context,
-    steps,
-    mayStart,
-    storesTransfers,
-    isPostponing,
-  })
+  const operations = new OperationRunner({ ...context, ...createOperationGates(node), steps })
   const forecast = new ForecastWatch(context)
   const downloads = new IcalDownloads(context)
   const calendars = new CalendarRefresher({ ...context, downloads })
@@ -187,6 +175,16 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     dispatcher.stop()
   }
   return { jobs, forecast, problems, dispatcher, backups: checker, backupLocation, abortRequests }
+}
+
+function createOperationGates(node: NodeParts) {
+  return {
+    // An operator may have to remove several dead nodes before the migration. The records of those
+    // operations must then stay as an older release would have written them (MIGRATION-1).
+    mayStart: (kind: OperationKind) => !node.isMigrating || kind === 'OPERATION_KIND_REMOVE_NODE',
+    storesTransfers: () => !node.isMigrating,
+    isPostponing: () => node.background.load.defers('interruptible'),
+  }
 }
 
 function createDeclarationApplier(
