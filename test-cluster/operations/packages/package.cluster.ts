@@ -98,7 +98,10 @@ async function holdsAll(machine: Machine): Promise<void> {
   drivers.push('@nats-io/transport-node', '@aws-sdk/client-sqs')
   // Many dependencies are loaded on demand, so starting a node does not prove that they are
   // present.
-  const loaded = dependenciesOf(home).filter((name) => name !== 'uplot')
+  const loaded = dependenciesOf(home)
+    .filter((name) => name !== 'uplot')
+    // This package's root only throws, and asks for a submodule.
+    .map((name) => (name === '@exodus/bytes' ? `${name}/encoding-lite.js` : name))
   // The X.509 library needs this polyfill before it.
   const names = ['reflect-metadata', ...drivers, ...loaded]
   const script = names.map((name) => `await import('${name}')`).join('\n')
