@@ -199,7 +199,7 @@ async function assertLateRollbackIsRefused(mixed: MixedCluster, data: string): P
     assert.match(node.lastLines(), /written by a newer schedd/)
   } else {
     // Without a new level, the release can read the data. The others refuse it by its version.
-    await node.event('warning', ({ msg }) => String(msg).includes(why))
+    await node.event('peerLost', ({ error }) => error === why)
     await node.kill()
   }
 
