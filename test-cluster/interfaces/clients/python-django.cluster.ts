@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { cpSync, globSync } from 'node:fs'
+import { cpSync, globSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Pool } from 'pg'
@@ -21,11 +21,15 @@ const timeoutMs = 90_000
 const { cwd: scratch, env: plainEnv } = createPythonPlace()
 
 /** The programs of a virtual environment that has the wheel, and sees Django and pytest. */
-async function installWheel(recent: string): Promise<string> {
+async function installWheel(base: string): Promise<string> {
   const place = { cwd: scratch, env: plainEnv }
   const offline = ['--isolated', '--no-index', '--no-cache-dir', '--disable-pip-version-check']
   packClientWheel(scratch)
-  await run([recent, '-m', 'venv', '--without-pip', '--system-site-packages', 'venv'], place)
+  await run([base, '-m', 'venv', '--without-pip', 'venv'], place)
+  // A virtual environment does not inherit the libraries of the one that has created it.
+  const [libraries = ''] = globSync(join(base, '../../lib/*/site-packages'))
+  const [own = ''] = globSync(join(scratch, 'venv/lib/*/site-packages'))
+  writeFileSync(join(own, 'libraries.pth'), libraries)
   const programs = join(scratch, 'venv/bin')
   const wheels = globSync(join(scratch, '*.whl'))
   await run(
@@ -36,11 +40,11 @@ async function installWheel(recent: string): Promise<string> {
 }
 
 test('a Django project with PostgreSQL', async (t) => {
-  const recent = await pythonFor(t)
-  const postgres = recent === undefined ? undefined : await serverFor(t, startPostgres)
-  if (recent === undefined || postgres === undefined) return
+  const base = await pythonFor(t)
+  const postgres = base === undefined ? undefined : await serverFor(t, startPostgres)
+  if (base === undefined || postgres === undefined) return
   const cluster = await clusterFor(t, { nodes: 1 })
-  const [programs] = await Promise.all([installWheel(recent), cluster.start()])
+  const [programs] = await Promise.all([installWheel(base), cluster.start()])
   const client = clientFor(t, cluster, { deadlineMs: timeoutMs })
   const cwd = join(scratch, 'shop')
   cpSync(join(pythonClient, 'examples/django_shop'), cwd, { recursive: true })
