@@ -132,19 +132,17 @@ const countNodes = (count: number): string => `${count} ${count === 1 ? 'node' :
 async function finalize(endpoints: readonly string[]): Promise<void> {
   const { SchedulerClient, SchedulerError } = await import('#sdk')
   const client = new SchedulerClient({ endpoints: [...endpoints] })
-  try {
-    for (let tryCount = 1; ; tryCount += 1) {
-      try {
-        return void (await client.call('FinalizeUpgrade', {}))
-      } catch (error) {
-        // A node can be ready before each of its peers has answered its ping.
-        const isEarly = error instanceof SchedulerError && error.code === 'NODE_TOO_OLD'
-        if (!isEarly || tryCount === finalizeTriesMax) throw error
-        await sleep(finalizeDelayMs)
-      }
+  await using closing = new AsyncDisposableStack()
+  closing.defer(() => client.close())
+  for (let tryCount = 1; ; tryCount += 1) {
+    try {
+      return void (await client.call('FinalizeUpgrade', {}))
+    } catch (error) {
+      // A node can be ready before each of its peers has answered its ping.
+      const isEarly = error instanceof SchedulerError && error.code === 'NODE_TOO_OLD'
+      if (!isEarly || tryCount === finalizeTriesMax) throw error
+      await sleep(finalizeDelayMs)
     }
-  } finally {
-    await client.close()
   }
 }
 

@@ -70,7 +70,7 @@ async function runTests(python: string, env: NodeJS.ProcessEnv): Promise<string>
 
 describe('the Python package', () => {
   test('is the same wheel from `npm run package` as from flit', async (t) => {
-    const python = await pythonFor(t, 'python')
+    const python = await pythonFor(t)
     if (python === undefined) return
     const [ours, flits] = [join(scratch, 'ours'), join(scratch, 'flits')]
     packClientWheel(ours)

@@ -83,7 +83,7 @@ function missingIndexError(): Error {
   return invalid(
     'order_by',
     `"${newestFirst}" has no index yet for tasks that have not started, and there are too many ` +
-      'to sort. Nodes build it in the background after "schedctl cluster finalize". Until then, ' +
+      'to sort. Nodes are building it in the background after an upgrade. Until then, ' +
       'filter by a label, a target, a named queue or states other than PENDING and READY, or ' +
       'order by "next_attempt_time"',
   )
