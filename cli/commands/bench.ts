@@ -6,7 +6,6 @@ import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
 import type { LoadResult } from '../tools/load-test.ts'
 import type { Json, Kind } from '../output/output.ts'
-import { readClientSecurity } from '../settings/client-security.ts'
 import { openClient, type Session } from '../session/session.ts'
 import { parseOptionalDuration } from '../input/times.ts'
 import { parseOptionalNumber } from '../input/values.ts'
@@ -51,6 +50,7 @@ async function bench(session: Session, options: Options<typeof benchOptions>): P
       'deleted afterwards. Ctrl-C ends it and cleans up.',
   )
   // Ctrl-C aborts the session's calls, so the test needs its own client to clean up afterwards.
+  const { readClientSecurity } = await import('../settings/client-security.ts')
   const security = readClientSecurity(session.settings)
   const client = await openClient({ ...session.settings, namespace })
   let isInterrupted = false

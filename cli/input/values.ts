@@ -3,7 +3,6 @@
 import { readFileSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { type Bounds, type Reading, readInteger, readNumber } from '#proto/read'
-import { readText } from '#proto/text'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
 type Given<T> = { [K in keyof T]?: Exclude<T[K], undefined> }
@@ -98,20 +97,11 @@ export async function readInputBytes(path: string, option: string): Promise<Buff
   return path === '-' ? await buffer(process.stdin) : readFileBytes(path, option)
 }
 
-export function readFileText(path: string, option: string): string {
-  return decodeInput(readFileBytes(path, option), `${option}: ${path}`)
-}
-
 /** The text of a file, or of stdin for `-`. */
 export async function readInputText(path: string, option: string): Promise<string> {
   const source = path === '-' ? 'standard input' : path
+  const { decodeInput } = await import('./decode-input.ts')
   return decodeInput(await readInputBytes(path, option), `${option}: ${source}`)
-}
-
-function decodeInput(bytes: Uint8Array, source: string): string {
-  const text = readText(bytes)
-  if (!text.ok) throw new UsageError(`${source} cannot be read`, text.wrong, text.howToFix)
-  return text.value
 }
 
 /** Reads a payload that is given as literal text, as `@file`, or as `-` for stdin. */

@@ -6,7 +6,7 @@ import {
   type OfferedField,
   offeredFields,
 } from '#proto/fields'
-import { camelCase, readInputBytes, readSecretInput } from '../input/values.ts'
+import { camelCase, readInputBytes, readInputText, readSecretInput } from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
 import type { OptionPaths } from './clear-option.ts'
 import { parseFieldOptions, mapOptionsToPaths, type Purpose } from './field-options.ts'
@@ -46,6 +46,8 @@ export async function readDefinition(
     const path = options[key]
     if (typeof path !== 'string') continue
     if (field.syntax === 'ics') values[key] = await readCalendarFile(path)
+    if (field.syntax === 'pem' && path !== '')
+      values[key] = await readInputText(path, `--${field.option}`)
     if (field.syntax === 'secret') values[key] = await readSecretInput(path, secretUser)
   }
   const { message, paths } = parseFieldOptions(tableOptions(fields), values, context)

@@ -14,7 +14,6 @@ import { parseUpdatedPairs } from '../input/name-value-pairs.ts'
 import { parseDuration, parseTime, type Span, msToSpan } from '../input/times.ts'
 import {
   parseOptionalInteger,
-  readFileText,
   parseCommaList,
   parseOptionalNumber,
   parseName,
@@ -67,8 +66,8 @@ const syntaxReaders: Readonly<Record<Syntax, Read>> = {
     ...new Set(texts.flatMap((text) => parseCommaList(text, option)).map(parseWeekday)),
   ],
   longMap: parseUpdatedPairs,
-  pem: (path: string, option) => path && readFileText(path, option),
-  // These two may come from stdin, so resource-options.ts has read them beforehand.
+  // These name a file or stdin, which resource-options.ts has read beforehand.
+  pem: asGiven,
   ics: asGiven,
   secret: asGiven,
 }

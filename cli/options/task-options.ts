@@ -4,7 +4,6 @@
 
 import type { Callback, Target, Task } from '#proto'
 import { fieldAt, offeredFields } from '#proto/fields'
-import { readText } from '#proto/text'
 import type { Options } from '../session/command.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import {
@@ -119,7 +118,10 @@ export async function parseTaskDefinition(
   if (options.data !== undefined) {
     const payload = await readPayload(options.data)
     // With an explicit content type, the bytes are sent unchanged.
-    Object.assign(task, task.contentType === undefined ? detectPayloadType(payload) : { payload })
+    Object.assign(
+      task,
+      task.contentType === undefined ? await detectPayloadType(payload) : { payload },
+    )
     mask.push('content_type')
   }
   return { task, paths: [...new Set(mask)] }
@@ -184,12 +186,12 @@ function expandTargetPath(path: string, { queue }: Target): string[] {
 }
 
 /** Detects the content type: JSON, plain text, or none for binary data. */
-function detectPayloadType(bytes: Uint8Array): {
-  payload: Uint8Array
-  contentType: string | undefined
-} {
+async function detectPayloadType(
+  bytes: Uint8Array,
+): Promise<{ payload: Uint8Array; contentType: string | undefined }> {
   const untyped = { payload: bytes, contentType: undefined }
   if (bytes.length === 0) return untyped
+  const { readText } = await import('#proto/text')
   const read = readText(bytes)
   if (!read.ok) {
     note('it is not UTF-8, and is sent as it is, without a type; to set one, give --content-type')

@@ -13,7 +13,6 @@ import {
   type MessageKind,
   Output,
 } from '../output/output.ts'
-import { readClientSecurity } from '../settings/client-security.ts'
 import { connectToAnyMember, learnMembers } from '../settings/known-members.ts'
 import { type Settings, resolveSettings } from '../settings/settings.ts'
 import { createStopListener } from '../process/stop-requests.ts'
@@ -209,6 +208,7 @@ export async function openClient(settings: Settings): Promise<SchedulerClient> {
   const { SchedulerClient: Client } = await import('#sdk/client')
   const { namespace, timeoutMs: deadlineMs } = settings
   const onWarning = createWarningPrinter()
+  const { readClientSecurity } = await import('../settings/client-security.ts')
   const options = { namespace, deadlineMs, onWarning, ...readClientSecurity(settings) }
   return await connectToAnyMember(settings, (endpoints) => new Client({ endpoints, ...options }))
 }

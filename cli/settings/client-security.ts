@@ -5,7 +5,8 @@ import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { SecurityOptions } from '#sdk'
 import { systemClock } from '#base/clock'
-import { readFileText } from '../input/values.ts'
+import { decodeInput } from '../input/decode-input.ts'
+import { readFileBytes } from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Settings, Sourced } from './settings.ts'
 
@@ -71,5 +72,8 @@ function followKeyFile(path: string, first: string): () => string {
     return key
   }
 }
+
+const readFileText = (path: string, option: string): string =>
+  decodeInput(readFileBytes(path, option), `${option}: ${path}`)
 
 const isOneLine = (key: string): boolean => !/[^ -~]/.test(key)

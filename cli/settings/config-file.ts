@@ -4,7 +4,6 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { InvalidTextError, readDamagedText, replacementCharacter } from '#proto/text'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
 export interface Context {
@@ -39,6 +38,7 @@ export async function readConfiguration(): Promise<Configuration> {
   const path = configPath()
   if (!existsSync(path)) return { contexts: {} }
   const { parse } = await import('yaml')
+  const { InvalidTextError, readDamagedText, replacementCharacter } = await import('#proto/text')
   try {
     const content: unknown = parse(readDamagedText(readFileSync(path))) ?? {}
     if (JSON.stringify(content).includes(replacementCharacter)) throw new InvalidTextError()
