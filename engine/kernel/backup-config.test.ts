@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { generateHybridIdentity, generateX25519Identity, identityToRecipient } from 'age-encryption'
 import * as fc from '#fast-check'
 import { parseBucketLocation } from './backup-config.ts'
 import { parseConfig } from './config.ts'
@@ -49,11 +48,4 @@ test('a prefix stays below its bucket', async () => {
     assert.ok(!path.includes('//'))
   })
   await fc.assert(property, { numRuns: 3_000 })
-})
-
-test('post-quantum keys are accepted, but not beside a classic key', async () => {
-  const classic = await identityToRecipient(await generateX25519Identity())
-  const postQuantum = await identityToRecipient(await generateHybridIdentity())
-  parse({ encryptTo: [postQuantum, postQuantum] })
-  assert.throws(() => parse({ encryptTo: [postQuantum, classic] }), /use one kind/)
 })

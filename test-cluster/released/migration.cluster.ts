@@ -39,7 +39,7 @@ if (inPart('1/2')) {
     const kills = await killAll(old)
 
     await old.run('new', [1, 2])
-    await awaitHealth(old, 1, /start node 3, or run "schedctl node remove --force"/)
+    await awaitHealth(old, 1, /start node 3; run "schedctl node remove --force"/)
     const deliveredCount = load.receiver.count
     await old.run(lastBeforeLevel16, [3])
     await awaitHealth(old, 1, new RegExp(`stop node 3, and start ${version} there`))
@@ -93,6 +93,25 @@ if (inPart('1/2')) {
 }
 
 if (inPart('2/2')) {
+  test('the only survivor of 0.11.0 migrates once the cluster is recovered from it', async (t) => {
+    const old = await startOld(t, lastBeforeLevel16)
+    if (old === undefined) return
+    await old.client.createTask({
+      taskId: 'kept',
+      webhook: 'http://127.0.0.1:1/',
+      delayMs: 86_400_000,
+    })
+    await assertReplicasAgree(old.client)
+    await killAll(old)
+
+    await old.run('new', [1])
+    await awaitHealth(old, 1, /start node 2, 3/)
+    await succeed(old, 1, 'cluster recover --lost 2,3 --accept-loss')
+    await awaitReady(old, [1])
+    await assertIsAtLevel16(old)
+    assert.equal((await old.client.getTask('kept')).state, 'PENDING')
+  })
+
   test('MIGRATION-2: one upgraded node waits in an unfinalized 0.12.0, and is rolled back', async (t) => {
     const old = await startUnfinalized(t)
     if (old === undefined) return

@@ -29,6 +29,7 @@ import { MetadataClient, type MetadataClientOptions } from './metadata-client.ts
 import { encodeMetadataCommand, MetadataMachine } from './metadata-machine.ts'
 import { type Member, Migration } from './migration.ts'
 import { initialTopology } from './placement.ts'
+import { isAbandoned } from './recovery.ts'
 import { createFitnessCheck, type Replacement, Replacer } from './replacer.ts'
 import { metadataGroupId, type Topology } from './topology.ts'
 import { versionInForce } from './version-in-force.ts'
@@ -123,7 +124,9 @@ export class MetadataGroup {
     const { client, leads } = this
     this.journal = new JournalWriter({ client, clock, warn })
     const listMembers = (): Member[] =>
-      this.members.map((node) => ({ node, version: options.versionOf(node) }))
+      this.members
+        .filter((node) => !isAbandoned(this.state, node))
+        .map((node) => ({ node, version: options.versionOf(node) }))
     this.migration = new Migration({ client, leads, listMembers, warn })
     this.failureDetector = new FailureDetector({
       client,

@@ -23,7 +23,7 @@ const commitTimeoutMs = 5_000
 const warnAfterMs = 5_000
 const warnEveryMs = 60_000
 
-/** A node that may receive new entries, and what this node has heard from it. */
+/** A node whose data still counts, and what this node has heard from it. */
 export interface Member {
   readonly node: number
   /** It is undefined if the node does not answer. */
@@ -110,7 +110,9 @@ export function adviseOperator(members: readonly Member[]): string {
   const unfinalized = select((its) => its === minimumVersion.version)
   const steps = [
     tooOld && `stop node ${tooOld}, and start ${version} there`,
-    silent && `start node ${silent}, or run "schedctl node remove --force" if it is gone for good`,
+    silent && `start node ${silent}`,
+    // The version of a refused node is remembered after it has died.
+    (tooOld || silent) && 'run "schedctl node remove --force" for each node that is gone for good',
     unfinalized && `run "schedctl cluster finalize --to ${minimumVersion.version}"`,
   ].filter((step) => step !== '')
   if (steps.length === 0) return 'that happens by itself once the metadata group has a leader'

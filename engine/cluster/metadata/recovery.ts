@@ -65,6 +65,11 @@ function placeSurvivorFirst(
   return [node, ...nodes.filter((_, position) => position !== replaced)]
 }
 
+/** Whether a recovery has given up the node's data, and the node has not returned since. */
+export function isAbandoned(state: Topology, node: number): boolean {
+  return admissionOf(state, node)?.incarnation === 0
+}
+
 /** Retires an abandoned node's data directory, so that it is never admitted again (TOPOLOGY-4). */
 function retireIncarnation(known: readonly NodeAdmission[], { node, incarnation }: AbandonedNode) {
   const before = known.find((each) => each.node === node)
