@@ -71,9 +71,13 @@ async function dev(options: DevOptions): Promise<number> {
   say(known ? 'found the data of an earlier run' : 'starting with empty data directories')
   if (nodes !== askedNodes)
     say(`warning: that run had ${countNodes(nodes)}; for ${askedNodes}, give another --directory`)
+  const warn = (error: unknown): void =>
+    say(`warning: the features of this version stay off: ${errorMessage(error)}`)
   const ended = untilInterrupted()
   try {
-    const started = cluster.start().then(() => (known ? finalize(cluster.endpoints) : undefined))
+    const started = cluster
+      .start()
+      .then(() => (known ? finalize(cluster.endpoints).catch(warn) : undefined))
     const isInterrupted = await Promise.race([started, ended.then(() => true)])
     if (isInterrupted === true) return await cluster.close().then(() => 0)
   } catch (error) {
@@ -134,6 +138,9 @@ async function finalize(endpoints: readonly string[]): Promise<void> {
   const client = new SchedulerClient({ endpoints: [...endpoints] })
   await using closing = new AsyncDisposableStack()
   closing.defer(() => client.close())
+  const { clusterVersion, nodes, answeringNodeId } = await client.call('GetClusterStatus', {})
+  const own = nodes.find(({ nodeId }) => nodeId === answeringNodeId)
+  if (own?.version === clusterVersion) return
   for (let tryCount = 1; ; tryCount += 1) {
     try {
       return void (await client.call('FinalizeUpgrade', {}))
