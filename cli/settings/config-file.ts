@@ -38,10 +38,14 @@ export async function readConfiguration(): Promise<Configuration> {
   const path = configPath()
   if (!existsSync(path)) return { contexts: {} }
   const { parse } = await import('yaml')
-  const { InvalidTextError, readDamagedText, replacementCharacter } = await import('#proto/text')
+  const { InvalidTextError, readDamagedText, readText, replacementCharacter } = await import(
+    '#proto/text'
+  )
   try {
-    const content: unknown = parse(readDamagedText(readFileSync(path))) ?? {}
-    if (JSON.stringify(content).includes(replacementCharacter)) throw new InvalidTextError()
+    const bytes = readFileSync(path)
+    const content: unknown = parse(readDamagedText(bytes)) ?? {}
+    if (!readText(bytes).ok && JSON.stringify(content).includes(replacementCharacter))
+      throw new InvalidTextError()
     return validateConfiguration(content)
   } catch (error) {
     const [why = ''] = errorMessage(error).split('\n')

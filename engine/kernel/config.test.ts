@@ -182,6 +182,8 @@ test('a file that is not there or not YAML is named', (t) => {
     writeFileSync(path, content)
     assert.throws(() => loadConfig(path, {}), /labels/, 'it is read, and has no such setting')
   }
+  writeFileSync(path, text.replace('ü', '\uFFFD'))
+  assert.throws(() => loadConfig(path, {}), /labels/, 'a valid file may have that character')
   const inLatin1 = (content: string): void => writeFileSync(path, Buffer.from(content, 'latin1'))
   for (const content of [text, stringify({ ...least(), Städte: 1 })]) {
     inLatin1(content)

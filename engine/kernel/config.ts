@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parse as parseYaml, parseDocument, visit } from 'yaml'
 import type { z } from 'zod'
-import { InvalidTextError, readDamagedText, replacementCharacter } from '#proto/text'
+import { InvalidTextError, readDamagedText, readText, replacementCharacter } from '#proto/text'
 import { configSchema } from './config-schema.ts'
 
 export { auditKeptDaysDefault } from './config-schema.ts'
@@ -179,7 +179,7 @@ function parseFile(path: string): unknown {
   }
   const text = readDamagedText(bytes).replaceAll(/\r\n?/g, '\n')
   // An invalid byte is harmless in a comment, but a value would silently lose a character.
-  const line = findDamagedValue(text)
+  const line = readText(bytes).ok ? undefined : findDamagedValue(text)
   if (line !== undefined) {
     const { message, howToFix } = new InvalidTextError()
     throw new ConfigError(path, [`line ${line}: ${message}; ${howToFix}`])

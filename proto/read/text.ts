@@ -50,7 +50,8 @@ export const replacementCharacter = '\uFFFD'
 
 /**
  * Decodes a file in which invalid bytes may be harmless, such as a configuration with a Latin-1
- * comment. The caller must refuse every value that contains {@link replacementCharacter}.
+ * comment. If the file is invalid, the caller must refuse each value with
+ * {@link replacementCharacter}.
  */
 export function readDamagedText(bytes: Uint8Array): string {
   return createDecoder(bytes, { fatal: false })(bytes)
