@@ -57,11 +57,6 @@ function recipientProblem(recipient: string): string | undefined {
   }
 }
 
-/** One classic key would undo the protection of the post-quantum keys beside it. */
-function isOneKindOfKey(recipients: readonly string[]): boolean {
-  return new Set(recipients.map((key) => /^age1(tag)?pq1/.test(key))).size <= 1
-}
-
 function createCheckedString(problemOf: (text: string) => string | undefined): z.ZodString {
   return z.string().superRefine((text, context) => {
     const message = problemOf(text)
@@ -176,10 +171,6 @@ export const backupSchema = z
     encryptTo: z
       .array(createCheckedString(recipientProblem))
       .max(16)
-      .refine(
-        isOneKindOfKey,
-        'mixes post-quantum keys with others, which age refuses: use one kind',
-      )
       .default([])
       .describe(
         'The public `age` keys to encrypt backups with. Any one of the matching private keys ' +

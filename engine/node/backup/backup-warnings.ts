@@ -1,8 +1,17 @@
-// Finds mistakes in the `backup` section of the configuration that do not prevent a node from
-// starting.
+// Finds the mistakes in the `backup` section of the configuration that its schema leaves to a node.
+// Commands that only read backups parse the same section, and must not be stopped by these.
 
 import { accessSync, constants, statSync } from 'node:fs'
 import { type BackupConfig, parseBucketLocation } from '#engine/kernel/backup-config'
+import { ConfigError } from '#engine/kernel/config'
+
+/** Age refuses such a list, because one classic key would undo the protection of the others. */
+export function assertOneKindOfKey({ encryptTo }: BackupConfig): void {
+  if (new Set(encryptTo.map((key) => /^age1(tag)?pq1/i.test(key))).size <= 1) return
+  throw new ConfigError('backup.encryptTo', [
+    'mixes post-quantum keys with others, so no backup could be written: use one kind',
+  ])
+}
 
 export function listRecipientWarnings({ encryptTo }: BackupConfig): string[] {
   const isHardwareOnly =

@@ -20,7 +20,11 @@ import {
 } from '#engine/kernel/config'
 import { allSettings } from '#engine/kernel/config-settings'
 import { resolveTracingSettings } from '#engine/kernel/tracing-config'
-import { listBackupFileWarnings, listRecipientWarnings } from '../backup/backup-warnings.ts'
+import {
+  assertOneKindOfKey,
+  listBackupFileWarnings,
+  listRecipientWarnings,
+} from '../backup/backup-warnings.ts'
 import { realEnvironment } from '../process/environment.ts'
 import { checkSecurity } from './port-security.ts'
 
@@ -81,6 +85,7 @@ function listFileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
     () => access && readRootKey(access.rootKeyFile, readFile),
     () => access?.tokens && new Tokens(access.tokens, { clock, readFile, warn }),
     () => access?.oidc && new IdentityProvider(access.oidc, { clock, readFile }),
+    () => assertOneKindOfKey(config.backup),
     () => checkDataDirectory(config.node.dataDirectory, warn),
     () => new Keyring(secrets, readFile, realEnvironment.random),
   ]

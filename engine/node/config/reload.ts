@@ -4,7 +4,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Logger } from 'pino'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
-import { listRecipientWarnings, listS3FileWarnings } from '../backup/backup-warnings.ts'
+import {
+  assertOneKindOfKey,
+  listRecipientWarnings,
+  listS3FileWarnings,
+} from '../backup/backup-warnings.ts'
 import type { SchedNode } from '../node.ts'
 
 /**
@@ -33,6 +37,7 @@ export function reload(
   let written: NodeConfig
   try {
     written = read()
+    assertOneKindOfKey(written.backup)
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     const fields = { event: 'reloadFailed', error: error.message }
