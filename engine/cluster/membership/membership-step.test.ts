@@ -214,3 +214,9 @@ test('a new voter replaces the one on its own machine first (TOPOLOGY-21)', () =
   const shareMachine: ShareMachine = (one, other) => one === 3 && other === 4
   assert.equal(say({ ...twoMoves, shareMachine }), 'addVoter 4, remove 3')
 })
+
+test('of two extra voters, a dead one goes first, since the quorum needs the other', () => {
+  const wanted = { voters: nodes(1), learners: nodes(2) }
+  assert.equal(say({ wanted, silent: nodes(3) }), 'remove 3')
+  assert.equal(say({ wanted, silent: nodes(2, 3) }), 'quorum')
+})

@@ -107,11 +107,15 @@ function extraVoters({ membership }: RaftGroupView, wanted: WantedMembers): read
   return membership.voters.filter((node) => !wanted.voters.includes(node))
 }
 
+/**
+ * When three nodes lose one for good, the metadata group keeps a single voter. Demoting the other
+ * live node first would leave no quorum, so every extra voter is tried.
+ */
 function removeExtraVoter(view: RaftGroupView, wanted: WantedMembers): MembershipStep {
-  const [extra] = extraVoters(view, wanted)
-  return extra === undefined
-    ? wait('settled')
-    : changeIfQuorumIsLive(view, [demoteOrRemove(extra, wanted)])
+  const steps = extraVoters(view, wanted).map((extra) =>
+    changeIfQuorumIsLive(view, [demoteOrRemove(extra, wanted)]),
+  )
+  return steps.find(({ type }) => type === 'change') ?? steps[0] ?? wait('settled')
 }
 
 type Change = MembershipChange['changes'][number]
