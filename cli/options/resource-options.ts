@@ -6,7 +6,7 @@ import {
   type OfferedField,
   offeredFields,
 } from '#proto/fields'
-import { camelCase, readInputBytes, readInputText, readSecretInput } from '../input/values.ts'
+import { camelCase, readInputBytes, readFileBytes, readSecretInput } from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
 import type { OptionPaths } from './clear-option.ts'
 import { parseFieldOptions, mapOptionsToPaths, type Purpose } from './field-options.ts'
@@ -47,7 +47,7 @@ export async function readDefinition(
     if (typeof path !== 'string') continue
     if (field.syntax === 'ics') values[key] = await readCalendarFile(path)
     if (field.syntax === 'pem' && path !== '')
-      values[key] = await readInputText(path, `--${field.option}`)
+      values[key] = await readPemFile(path, `--${field.option}`)
     if (field.syntax === 'secret') values[key] = await readSecretInput(path, secretUser)
   }
   const { message, paths } = parseFieldOptions(tableOptions(fields), values, context)
@@ -87,4 +87,10 @@ async function readCalendarFile(path: string): Promise<string> {
   const read = readIcalText(await readInputBytes(path, '--ics'))
   if (read.ok) return read.value
   throw new UsageError(`--ics: ${path} cannot be used`, read.wrong, read.howToFix)
+}
+
+/** Unlike a secret, it cannot come from stdin, which the same command may need for that secret. */
+async function readPemFile(path: string, option: string): Promise<string> {
+  const { decodeInput } = await import('../input/decode-input.ts')
+  return decodeInput(readFileBytes(path, option), `${option}: ${path}`)
 }

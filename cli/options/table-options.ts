@@ -66,7 +66,7 @@ const syntaxReaders: Readonly<Record<Syntax, Read>> = {
     ...new Set(texts.flatMap((text) => parseCommaList(text, option)).map(parseWeekday)),
   ],
   longMap: parseUpdatedPairs,
-  // These name a file or stdin, which resource-options.ts has read beforehand.
+  // These name a file, which resource-options.ts has read beforehand.
   pem: asGiven,
   ics: asGiven,
   secret: asGiven,
