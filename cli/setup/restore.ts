@@ -188,6 +188,13 @@ async function restoreData(
       'use a newer one, or add the section "backup" to its settings',
     )
   }
+  if (options.backups !== false && backupTools.mixesKindsOfKeys(backup)) {
+    throw new UsageError(
+      'the restored cluster could not start',
+      'backup.encryptTo in the recovery file mixes post-quantum keys with others, which age refuses',
+      'delete one kind from that list, and leave the private keys; or pass --no-backups',
+    )
+  }
   storeFiles(site.machine, recovery.files)
   const found = await findBackups(backup)
   const isChosen = (options.fromCluster ?? asked.backupId) !== undefined

@@ -6,8 +6,12 @@ import { type BackupConfig, parseBucketLocation } from '#engine/kernel/backup-co
 import { ConfigError } from '#engine/kernel/config'
 
 /** Age refuses such a list, because one classic key would undo the protection of the others. */
-export function assertOneKindOfKey({ encryptTo }: BackupConfig): void {
-  if (new Set(encryptTo.map((key) => /^age1(tag)?pq1/i.test(key))).size <= 1) return
+export function mixesKindsOfKeys({ encryptTo }: BackupConfig): boolean {
+  return new Set(encryptTo.map((key) => /^age1(tag)?pq1/i.test(key))).size > 1
+}
+
+export function assertOneKindOfKey(config: BackupConfig): void {
+  if (!mixesKindsOfKeys(config)) return
   throw new ConfigError('backup.encryptTo', [
     'mixes post-quantum keys with others, so no backup could be written: use one kind',
   ])
