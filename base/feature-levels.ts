@@ -9,7 +9,7 @@
 // engine/shard/codec.
 
 /** This build's level. The first new command, field or rule after a release raises it. */
-export const latestLevel = 16
+export const latestLevel = 17
 /**
  * The lowest level at which this build does any work. Older data is first raised to it
  * (engine/cluster/metadata/migration.ts), so only replicas and the state machine meet lower levels.
