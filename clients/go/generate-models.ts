@@ -17,7 +17,7 @@ type Table = Readonly<Record<string, string>>
 /** These messages, and all that they refer to, become structs. */
 const roots =
   'Task Attempt Schedule Queue DeadLetter TaskFilter ScheduleFilter QueueFilter LogLine ' +
-  'AwaitedTask Operation JobStep'
+  'AwaitedTask Operation JobStep Explanation'
 
 /** These fields are omitted: the client sets the namespace, and a URL cannot hold ranges. */
 const leftOut = /\.namespace$|^TaskFilter\.httpStatuses$/

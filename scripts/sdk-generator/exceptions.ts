@@ -295,6 +295,7 @@ const schedules: Readonly<Record<string, View>> = {
     message: 'ExplainScheduleResponse',
     output: 'ScheduleExplanation',
     doc: 'A description of a schedule in sentences.',
+    fields: { periodTimeZone: { omit: true } },
   },
   MatchingTime: { output: 'MatchingTime', fields: { nominalTime: always } },
 }

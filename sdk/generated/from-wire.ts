@@ -400,6 +400,8 @@ export function taskOf(wire: MessageOutputs['Task']): Task {
     contentInDoubt: wire.contentInDoubt,
     snoozed: wire.snoozed,
     steps: wire.steps ? stepSummaryOf(wire.steps) : undefined,
+    remembered: wire.remembered,
+    pauseReason: wire.pauseReason,
   }
 }
 

@@ -2120,6 +2120,17 @@ export interface Task extends Target {
   readonly snoozed?: boolean
   /** A summary of the job's steps. It is unset if the task has stored none. */
   readonly steps?: StepSummary | undefined
+  /**
+   * True if this is only the outcome that a schedule remembers of a run whose record is gone. It
+   * says when and how the run ended, and has no target, payload, result or error message. Only
+   * ListOccurrences and ExplainTask return these.
+   */
+  readonly remembered?: boolean
+  /**
+   * The reason of the pause that skipped this occurrence, if one was given. Only ListOccurrences
+   * and ExplainTask set it.
+   */
+  readonly pauseReason?: string
 }
 
 /** The record of one try to run a task. */

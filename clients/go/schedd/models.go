@@ -163,6 +163,13 @@ type Task struct {
 	Snoozed bool
 	// A summary of the job's steps. It is unset if the task has stored none.
 	Steps *StepSummary
+	// True if this is only the outcome that a schedule remembers of a run whose record is gone. It
+	// says when and how the run ended, and has no target, payload, result or error message. Only
+	// ListOccurrences and ExplainTask return these.
+	Remembered bool
+	// The reason of the pause that skipped this occurrence, if one was given. Only ListOccurrences
+	// and ExplainTask set it.
+	PauseReason string
 	// Set by Create if the same request id or dedupe key had made the task before.
 	Existing bool `api:"-"`
 }
@@ -1991,6 +1998,16 @@ const (
 	// The signal has arrived, and the job has not begun to wait for it.
 	StepStateEarly StepState = "STEP_STATE_EARLY"
 )
+
+// Explanation is one sentence of an explanation.
+type Explanation struct {
+	// A machine-readable code, such as `QUEUE_RATE` or `RETRY_BACKOFF`.
+	Code string
+	// A human-readable message.
+	Message string
+	// When it happened or will happen; unset if that is not known.
+	Time time.Time
+}
 
 // SignalOutcome says what has become of a signal. Empty: not set.
 type SignalOutcome string

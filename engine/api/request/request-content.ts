@@ -9,7 +9,10 @@ import { hashContent } from '#engine/kernel/hash'
 /** The fields that 0.8.0 lacked, by the name of the field that holds their message. */
 const newerFields: ReadonlyMap<string, readonly string[]> = new Map([
   ['request', ['newIdempotencyKey']],
-  ['task', ['renewedIdempotencyKey', 'contentInDoubt', 'snoozed', 'steps']],
+  [
+    'task',
+    ['renewedIdempotencyKey', 'contentInDoubt', 'snoozed', 'steps', 'remembered', 'pauseReason'],
+  ],
   ['inFlightAttempt', ['earlierTarget']],
   ['overrides', ['newIdempotencyKey', 'attemptTimeout', 'retryPolicy']],
   ['callbacks', ['queue']],
