@@ -21,6 +21,7 @@ import type {
   OverlapPolicy,
   PinnedDays,
   SchedulePolicy,
+  ZoneOffsets,
 } from './records/schedule-records.ts'
 import type { OutcomeIn, TaskState } from './records/states.ts'
 import type { SignalSender, StepReport } from './records/step-records.ts'
@@ -476,6 +477,8 @@ export interface ScheduleStep {
   readonly isHeld?: boolean | undefined
   /** If set, these replace the schedule's pinned days. */
   readonly pinnedDays?: PinnedDays | undefined
+  /** The offsets of `settledMs` and `nextNominalMs`. If absent, the schedule forgets its own. */
+  readonly zoneOffsets?: readonly ZoneOffsets[] | undefined
 }
 
 /** The leader proposes this to run or skip a schedule's due occurrences and set the next one. */
@@ -511,6 +514,8 @@ export interface DefineSchedule extends ConditionalWrite {
    * `settledMs` backwards (SCHEDULE-17).
    */
   readonly lastOccurrence?: LastOccurrence | undefined
+  /** See `ScheduleStep.zoneOffsets`. */
+  readonly zoneOffsets?: readonly ZoneOffsets[] | undefined
 }
 
 export interface PauseSchedule extends ConditionalWrite {

@@ -142,6 +142,15 @@ export interface PinnedDays {
   readonly keptDay: number
 }
 
+/**
+ * The UTC offsets under which a leader planned a schedule's `settledMs` and `nextNominalMs`. They
+ * let a leader with other time zone rules recover the local times that were meant (SCHEDULE-26).
+ */
+export interface ZoneOffsets {
+  readonly settledOffsetMs: number
+  readonly nextOffsetMs: number
+}
+
 export interface ScheduleCounts {
   /** The number of runs that have started. */
   readonly runs: number
@@ -237,6 +246,11 @@ export interface ScheduleLife {
   readonly startedTimes?: readonly number[] | undefined
   /** The times of the runs that repairs have delayed (SCHEDULE-20). Some may have ended. */
   readonly delayedRuns?: readonly number[] | undefined
+  /**
+   * One entry for each local clock that the schedule's rules follow. It is absent if they follow
+   * none, or if the times were planned below feature level 17.
+   */
+  readonly zoneOffsets?: readonly ZoneOffsets[] | undefined
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */

@@ -80,6 +80,7 @@ function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
     heldUntilMs: life.heldUntilMs && Math.min(life.heldUntilMs, nowMs),
     backlog: undefined,
     pinnedDays: undefined,
+    zoneOffsets: undefined,
     // Runs that had not begun are taken back, and their times must run again (SCHEDULE-21).
     startedTimes: undefined,
     missedCount: 0,

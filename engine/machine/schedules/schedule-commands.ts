@@ -129,9 +129,20 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
     const life = lifeOf(s)
     s.lastNominalMs = lastNominalMs
     s.nextNominalMs = life.isExhausted ? 0 : step.nextNominalMs
-    s.life = { ...life, ...computeLifeAfterStep(state, life, step) }
+    s.life = { ...life, ...computeLifeAfterStep(state, life, step), ...replaceOffsets(life, step) }
   })
   updateScheduleEnd(state, schedule)
+}
+
+/**
+ * Offsets describe the times that they came with, so a command without any removes the old ones.
+ * A schedule that never has offsets does not get the property, which would cost memory.
+ */
+function replaceOffsets(
+  life: ScheduleLife,
+  { zoneOffsets }: ScheduleStep | DefineSchedule,
+): Partial<ScheduleLife> | undefined {
+  return (zoneOffsets ?? life.zoneOffsets) && { zoneOffsets }
 }
 
 /** Moves the next time beyond a step's item, because its run's maximum age depends on that time. */
@@ -231,6 +242,7 @@ function create(state: State, command: DefineSchedule): Outcome {
       awaitsEnd,
       isExhausted: nextNominalMs === 0 && !awaitsEnd,
       pause: pause === undefined ? undefined : { ...pause, atMs, untilMs: 0 },
+      ...replaceOffsets(freshLife, command),
     },
   }
   insertSchedule(state, schedule)
@@ -264,6 +276,7 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
       isExhausted: nextNominalMs === 0 && !awaitsEnd,
       backlog: undefined,
       pauses: [],
+      ...replaceOffsets(life, command),
       ...(lastOccurrence && { lastOccurrence, settledMs }),
       // New times may repeat a period on purpose, and the update only warns of that (SCHEDULE-18).
       ...(lastOccurrence && life.startedTimes && { startedTimes: undefined }),

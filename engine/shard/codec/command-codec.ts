@@ -27,7 +27,15 @@ import {
   packr,
   text,
 } from './layout.ts'
-import { lastOccurrence, listedTimes, overlap, policy, source, step } from './schedule-codec.ts'
+import {
+  lastOccurrence,
+  listedTimes,
+  overlap,
+  policy,
+  source,
+  step,
+  zoneOffsets,
+} from './schedule-codec.ts'
 import { task } from './task-layout.ts'
 import { signalSender, stepReport } from './step-layout.ts'
 
@@ -212,6 +220,7 @@ const declared: Declarations = {
     updatesRuns: flag,
     requestHash: number,
     lastOccurrence: optional(lastOccurrence, { since: 11 }),
+    zoneOffsets,
   },
   PauseSchedule: {
     code: 32,

@@ -28,6 +28,7 @@ import {
   movedOrigin,
   withFullLife,
   withRepairs,
+  withZoneOffsets,
   runOrigins,
   scheduleCommands,
   scheduleSpec,
@@ -363,6 +364,7 @@ const cut: ReservationRecord = { ...held, attempt: 3 }
 const schedule = buildPlainSchedule(definition)
 const lived = withFullLife(schedule)
 const repaired = withRepairs(lived)
+const zoned = withZoneOffsets(lived)
 const spec = {
   target: { webhook: { url: 'https://example.com/hook', method: 2, headers: { 'x-a': 'b' } } },
   payload: bytesOf('{}'),
@@ -438,6 +440,7 @@ const firstCases: readonly Case[] = [
     value: repaired,
     read: decodeSchedule,
   },
+  { name: 'schedule.zoned', bytes: encodeSchedule(zoned), value: zoned, read: decodeSchedule },
   ofTask('run.moved', { ...task, origin: movedOrigin }),
   ...metas.map(([name, value]) => ({ name, bytes: encodeMeta(value), value, read: decodeMeta })),
   { name: 'taskSpec', bytes: encodeSpec(spec), value: spec, read: decodeTaskSpec },

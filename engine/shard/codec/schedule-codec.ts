@@ -20,6 +20,7 @@ import {
   type StepItem,
   type TaskOrigin,
   type WithdrawnTask,
+  type ZoneOffsets,
 } from '#machine'
 import { callback, callbackFields, definition } from './definition-codec.ts'
 import { requests, revision } from './edit-layout.ts'
@@ -176,7 +177,18 @@ const pinnedDays = recordLayout<PinnedDays>(3, {
   keptDay: number,
 })
 
-export const life = recordLayout<ScheduleLife>(33, {
+const offsets = recordLayout<ZoneOffsets>(2, { settledOffsetMs: number, nextOffsetMs: number })
+const hasSameOffsets = compileEquality<ZoneOffsets | undefined>(Object.keys(offsets.shape.fields))
+
+export const zoneOffsets: Optional<readonly ZoneOffsets[]> = optional(
+  shareRepeated(
+    listOf(offsets),
+    (a, b) => a.length === b.length && a.every((one, at) => hasSameOffsets(one, b[at])),
+  ),
+  { since: 17, isDroppable: true },
+)
+
+export const life = recordLayout<ScheduleLife>(34, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -210,6 +222,7 @@ export const life = recordLayout<ScheduleLife>(33, {
   moveMsMax: optional(number, { since: 15 }),
   startedTimes: optional(listOf(number), { since: 15 }),
   delayedRuns: optional(listOf(number), { since: 15 }),
+  zoneOffsets,
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
@@ -254,4 +267,5 @@ export const step = layout<ScheduleStep>({
   backlog,
   isHeld: optional(flag, { since: 11, isDroppable: true }),
   pinnedDays: optional(pinnedDays, { since: 14 }),
+  zoneOffsets,
 })

@@ -71,6 +71,7 @@ const step: ScheduleStep = {
 }
 const listedTimes = [at + 86_400_000, at + 172_800_000]
 const movedRun = { nominalMs: at, fireAtMs: at, source: 'SCHEDULE', listedTimes } as const
+const zoneOffsets = [{ settledOffsetMs: -18_000_000, nextOffsetMs: 3_600_000 }]
 const lastStep: ScheduleStep = {
   ...step,
   items: [],
@@ -142,6 +143,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
       { type: 'StepSchedule', key, step },
       { type: 'StepSchedule', key, step: lastStep },
       { type: 'StepSchedule', key, step: { ...step, items: [{ type: 'run', ...movedRun }] } },
+      { type: 'StepSchedule', key, step: { ...lastStep, zoneOffsets } },
     ],
     DefineSchedule: [
       { ...defined, pause: { reason: 'not yet', by: 'key/1' } },
@@ -150,6 +152,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
       ...(['SKIP', 'ALL'] as const).map((catchup) => {
         return { ...defined, policy: { ...plainPolicy, catchup } }
       }),
+      { ...defined, zoneOffsets },
     ],
     PauseSchedule: [
       { type: 'PauseSchedule', ...changed, reason: 'too loud', by: 'user/ü', untilMs: at },
@@ -241,6 +244,10 @@ export function withRepairs(schedule: ScheduleRecord): ScheduleRecord {
   const waiting = { ...movedRun, missedCount: 0, firstMissedMs: 0, awaitsRepairs: true }
   const moves = { moveMsMax: 172_800_000, startedTimes: [at - 1], delayedRuns: [at] }
   return { ...schedule, life: { ...(schedule.life as ScheduleLife), buffer: [waiting], ...moves } }
+}
+
+export function withZoneOffsets(schedule: ScheduleRecord): ScheduleRecord {
+  return { ...schedule, life: { ...(schedule.life as ScheduleLife), zoneOffsets } }
 }
 
 const scheduleKey = key

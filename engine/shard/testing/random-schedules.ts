@@ -92,6 +92,9 @@ const pinnedDays = maybe(
   complete<PinnedDays>({ runDay: natural, lastClosedDay: natural, keptDay: natural }),
 )
 
+const offsetMs = fc.integer({ min: -86_400_000, max: 86_400_000 })
+const zoneOffsets = maybe(list(complete({ settledOffsetMs: offsetMs, nextOffsetMs: offsetMs })))
+
 export function arbitraryLife(
   definition: fc.Arbitrary<TaskDefinition>,
 ): fc.Arbitrary<ScheduleLife> {
@@ -171,6 +174,7 @@ export function arbitraryLife(
     moveMsMax: maybe(natural),
     startedTimes: maybe(list(natural)),
     delayedRuns: maybe(list(natural)),
+    zoneOffsets,
   })
 }
 
@@ -205,6 +209,7 @@ const step: fc.Arbitrary<ScheduleStep> = complete({
   backlog: orUndefined(backlog),
   pinnedDays,
   isHeld: maybe(yes),
+  zoneOffsets,
 })
 
 type Of<T extends Command['type']> = Extract<Command, { type: T }>
@@ -235,6 +240,7 @@ export function arbitraryScheduleCommands(definition: fc.Arbitrary<TaskDefinitio
       step: maybe(step),
       updatesRuns: flag,
       lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),
+      zoneOffsets,
     }),
     PauseSchedule: complete({
       type: typed('PauseSchedule'),
