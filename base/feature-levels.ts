@@ -159,6 +159,8 @@ export const rulesSince = {
   lateSignalsRepair: 16,
   /** Under BUFFER_ALL, a backfill waits for room and costs no other run (backfill-room.ts). */
   backfillsWaitForRoom: 16,
+  /** A schedule keeps the outcome of each run whose record is removed (OUTCOME-1). */
+  schedulesRememberOccurrences: 17,
 } as const
 
 /**

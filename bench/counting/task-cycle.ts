@@ -23,7 +23,12 @@ export class Shard {
   private index = 0
 
   constructor(readSchedule: RecordReader['readSchedule'] = nothing) {
-    const records = { readTask: nothing, readSchedule, readReservation: nothing }
+    const records = {
+      readTask: nothing,
+      readSchedule,
+      readReservation: nothing,
+      readOutcomeList: nothing,
+    }
     this.due = new DueTasks(createMachine({ records, meta: emptyShardMeta }))
     this.machine = this.due.machine
     this.machine.beginLoad(startMs + 3_600_000)

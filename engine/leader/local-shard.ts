@@ -10,7 +10,7 @@ import { countCreations, isWaitBegun } from '#engine/shard/codec/command-codec'
 import type { ShardReplica } from '#engine/shard/replica'
 import { readTaskViews } from '#engine/shard/task-view'
 import { TaskWaits } from '#engine/shard/task-waits'
-import { readTaskOrBufferedRun, type RecordReader } from '#machine'
+import { outcomeListKeys, readTaskOrBufferedRun, type RecordReader } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
 import type { Overflow } from '#engine/dispatch/memory/overflow'
@@ -143,11 +143,13 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     const { machine, due } = this.replica
     const tasks = readTaskViews(machine, request.tasks, request.dedupeKeys)
     const areReserved = request.dedupeKeys?.map((key) => machine.readReservation(key) !== undefined)
+    const remembered = request.outcomesOf && machine.readRememberedOutcomes(request.outcomesOf)
     const describe = request.explains === true ? explainWaitReason : findWaitReason
     return {
       outcomes: [],
       tasks,
       ...(areReserved && { areReserved }),
+      ...(remembered && { remembered }),
       schedules: request.schedules.map((key) => machine.readSchedule(key)),
       clockMs: machine.clockMs,
       ...(this.handle.isLeader
@@ -211,9 +213,12 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
 
 function visitRead(
   records: RecordReader,
-  { tasks, schedules, dedupeKeys = [] }: ReadRequest,
+  { tasks, schedules, dedupeKeys = [], outcomesOf }: ReadRequest,
 ): void {
   const holders = dedupeKeys.flatMap((key) => records.readReservation(key)?.task ?? [])
   for (const key of [...tasks, ...holders]) readTaskOrBufferedRun(records, key)
   for (const key of schedules) records.readSchedule(key)
+  if (outcomesOf === undefined) return
+  records.readSchedule(outcomesOf)
+  for (const key of outcomeListKeys(outcomesOf)) records.readOutcomeList(key)
 }

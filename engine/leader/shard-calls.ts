@@ -11,7 +11,7 @@ import type { TaskFilter } from '#engine/shard/query/task-filter'
 import type { Usage, UsageQuery } from '#engine/shard/query/usage'
 import type { EventsRequest, FoundEvents } from '#engine/shard/read-events'
 import type { TaskWait } from '#engine/shard/task-waits'
-import type { Outcome, ScheduleRecord, TaskRecord } from '#machine'
+import type { Outcome, RememberedOutcomes, ScheduleRecord, TaskRecord } from '#machine'
 import type { ForecastQuery, ShardForecast } from './forecast/shard-forecast.ts'
 import type { LimitCalls } from '#engine/dispatch/limits/shard-limits'
 import type { ReceiverStats } from '#engine/dispatch/admissions/receiver-stats'
@@ -101,6 +101,8 @@ export interface WriteAnswer {
   readonly lackMemory?: readonly boolean[]
   /** Whether each task waits for other hosts' handshakes. */
   readonly awaitHandshakes?: readonly boolean[]
+  /** Answers a read's `outcomesOf`. It is absent below feature level 17, or without the schedule. */
+  readonly remembered?: RememberedOutcomes
 }
 
 export interface ReadRequest extends Consistency {
@@ -112,6 +114,8 @@ export interface ReadRequest extends Consistency {
   readonly explains?: boolean
   /** Also returns the tasks that hold these dedupe keys, after the other tasks. */
   readonly dedupeKeys?: readonly string[]
+  /** Also returns the outcomes that the schedule with this key remembers. */
+  readonly outcomesOf?: string
 }
 
 export interface DeadLetterAnswer {
@@ -140,6 +144,8 @@ export interface ListRequest extends Consistency {
   readonly bytesMax?: number
   /** The conditions that listed tasks must meet. Schedules are not filtered. */
   readonly filter: TaskFilter
+  /** If true, a page of occurrences comes with all outcomes that their schedule remembers. */
+  readonly withOutcomes?: boolean
 }
 
 export interface ListAnswer {
@@ -149,6 +155,8 @@ export interface ListAnswer {
   readonly nextAfterId: string | undefined
   /** The number of tasks read, matching or not. */
   readonly scanned?: number
+  /** Answers `withOutcomes`. It is absent below feature level 17, or without the schedule. */
+  readonly remembered?: RememberedOutcomes
   readonly clockMs: number
 }
 

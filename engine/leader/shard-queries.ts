@@ -19,7 +19,7 @@ import { searchTasks } from '#engine/shard/query/task-search'
 import { type Usage, measureShardUsage } from '#engine/shard/query/usage'
 import { type EventsRequest, readEvents } from '#engine/shard/read-events'
 import type { ShardReplica } from '#engine/shard/replica'
-import { type DueOfQueue, childKey, joinKey } from '#machine'
+import { type DueOfQueue, childKey, joinKey, outcomeListKeys } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import {
@@ -296,8 +296,13 @@ export class ShardQueries {
     await this.#replica.flush()
     const scheduleKey = joinKey(namespace, filter.scheduleId ?? '')
     const query = { scheduleKey, beforeMs: Number(afterId), limit }
+    const { withOutcomes = false } = request
+    if (withOutcomes)
+      await this.#replica.rows.load('outcomes', outcomeListKeys(scheduleKey), 'urgent')
     const page = await readOccurrencePage(this.#source, query)
-    return { ...page, clockMs: this.#replica.machine.clockMs }
+    // The outcomes are read last, so that they include a run that was removed during the scan.
+    const remembered = withOutcomes && this.#replica.machine.readRememberedOutcomes(scheduleKey)
+    return { ...page, ...(remembered && { remembered }), clockMs: this.#replica.machine.clockMs }
   }
 
   async #listSchedules(request: ListRequest): Promise<ListAnswer> {

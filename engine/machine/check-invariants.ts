@@ -22,6 +22,7 @@ export function checkInvariants(state: State, isQueued: (row: DueRow) => boolean
   state.tasks.checkInvariants()
   state.schedules.checkInvariants()
   state.reservations.checkInvariants()
+  state.outcomeLists.checkInvariants()
   state.timers.fire.checkInvariants()
   state.timers.expiry.checkInvariants()
   state.timers.removal.checkInvariants()

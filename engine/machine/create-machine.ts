@@ -32,6 +32,8 @@ import type {
   ShardMeta,
   TaskRecord,
 } from './records/records.ts'
+import type { OutcomeList, RememberedOutcomes } from './records/outcome-records.ts'
+import { readRememberedOutcomes } from './schedules/remembered-outcomes.ts'
 import type { ScheduleRecord } from './records/schedule-records.ts'
 import { type Bounds, createState, type State, type StateView } from './state.ts'
 import type { VisibleTaskState } from './records/states.ts'
@@ -116,13 +118,17 @@ class ShardMachine implements OwnedMachine {
   }
 
   get dirtyCount(): number {
-    const { tasks, schedules, reservations } = this.#state
-    return tasks.dirtyCount + schedules.dirtyCount + reservations.dirtyCount
+    const { tasks, schedules, reservations, outcomeLists } = this.#state
+    return (
+      tasks.dirtyCount + schedules.dirtyCount + reservations.dirtyCount + outcomeLists.dirtyCount
+    )
   }
 
   get dirtyBytes(): number {
-    const { tasks, schedules, reservations } = this.#state
-    return tasks.dirtyBytes + schedules.dirtyBytes + reservations.dirtyBytes
+    const { tasks, schedules, reservations, outcomeLists } = this.#state
+    return (
+      tasks.dirtyBytes + schedules.dirtyBytes + reservations.dirtyBytes + outcomeLists.dirtyBytes
+    )
   }
 
   loadNeeded(batch: CommandBatch): number | undefined {
@@ -162,6 +168,15 @@ class ShardMachine implements OwnedMachine {
 
   readReservation(key: string): ReservationRecord | undefined {
     return this.#state.reservations.read(key)
+  }
+
+  readOutcomeList(key: string): OutcomeList | undefined {
+    return this.#state.outcomeLists.peek(key)
+  }
+
+  readRememberedOutcomes(scheduleKey: string): RememberedOutcomes | undefined {
+    const schedule = this.#state.schedules.read(scheduleKey)
+    return schedule && readRememberedOutcomes(this.#state, schedule)
   }
 
   stateOf(task: TaskRecord): VisibleTaskState {

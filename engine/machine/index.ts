@@ -22,8 +22,11 @@ export {
   isBufferedRun,
   previewBufferedRun,
   readTaskOrBufferedRun,
-  wasPassedOver,
 } from './schedules/buffered-runs.ts'
+export { describeOutcome, wasPassedOver } from './schedules/describe-outcome.ts'
+export { outcomeListKeys } from './schedules/remembered-outcomes.ts'
+export * from './records/outcome-records.ts'
+export { lastFailure, lastFailureKind } from './attempts/last-failure.ts'
 export * from './records/family-records.ts'
 export { cutText, logBytes, keepNewestLines } from './attempts/attempt-output.ts'
 export { type DigestRoom, measureRoom, placeEvent } from './tasks/digest-commands.ts'

@@ -5,6 +5,7 @@
 
 import { latestLevel, rulesSince } from '#base/feature-levels'
 import type { Outcome, RaiseLevel } from './command.ts'
+import type { ShardMeta } from './records/records.ts'
 import { type StateHash, mix } from './state-hash.ts'
 
 export { latestLevel }
@@ -16,7 +17,10 @@ export { latestLevel }
 interface State {
   level: number
   stampedFrom: number | undefined
+  outcomesSince: ShardMeta['outcomesSince']
   readonly nextNumber: number
+  readonly atMs: number
+  readonly clockMs: number
   readonly stateHash: StateHash
 }
 
@@ -33,6 +37,10 @@ export function raiseLevel(state: State, { level }: RaiseLevel): Outcome {
   }
   state.level = Math.max(state.level, level)
   if (isRuleActive(state, 'messagesAreStamped')) state.stampedFrom ??= state.nextNumber
+  if (isRuleActive(state, 'schedulesRememberOccurrences')) {
+    const atMs = Math.max(state.atMs, state.clockMs) + 1
+    state.outcomesSince ??= { number: state.nextNumber, atMs }
+  }
   mix(state.stateHash, state.level)
   return { ok: true, version: 0, repeated: false }
 }

@@ -96,6 +96,14 @@ export const limits = {
    * number, the oldest two are merged.
    */
   pausesKeptMax: 16,
+  /** How many outcomes of removed runs a schedule remembers: 13 months of a daily schedule. */
+  outcomesKeptMax: 400,
+  /** A schedule's list of recent outcomes is full at a length between this and twice as much. */
+  recentOutcomesMin: 20,
+  /** The length at which an outcome's error type, and the reason of its pause, are truncated. */
+  outcomeTextCharsMax: 64,
+  /** The total size of the different specs that a schedule's remembered ranges of skips keep. */
+  outcomeSpecBytesMax: 8 * 1024,
   /** How many consecutive milliseconds a manual run tries if another run already has its time. */
   nominalTriesMax: 1_000,
   /** The number of children that one group may have. */

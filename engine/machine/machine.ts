@@ -18,6 +18,7 @@ import type {
   ShardMeta,
   TaskRecord,
 } from './records/records.ts'
+import type { OutcomeList, RememberedOutcomes } from './records/outcome-records.ts'
 import type { ScheduleRecord } from './records/schedule-records.ts'
 import type { VisibleTaskState } from './records/states.ts'
 import type { TaskTransition } from './effects/transitions.ts'
@@ -32,6 +33,7 @@ export interface RecordReader {
   readTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
   readReservation(key: string): ReservationRecord | undefined
+  readOutcomeList(key: string): OutcomeList | undefined
 }
 
 export type RecordType = RecordChange['type']
@@ -65,6 +67,7 @@ export type RecordChange =
   | Readonly<Change<TaskRecord, StoredTaskPart, 'task'>>
   | Readonly<Change<ReservationRecord, undefined, 'reservation'>>
   | Readonly<Change<ScheduleRecord, undefined, 'schedule'>>
+  | Readonly<Change<OutcomeList, undefined, 'outcomes'>>
 
 export interface EntryPosition {
   readonly index: number
@@ -164,6 +167,10 @@ export interface Machine {
   peekTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
   readReservation(key: string): ReservationRecord | undefined
+  /** Reads one stored list without caching it. */
+  readOutcomeList(key: string): OutcomeList | undefined
+  /** Returns undefined if there is no such schedule, or the shard's level keeps no outcomes. */
+  readRememberedOutcomes(scheduleKey: string): RememberedOutcomes | undefined
   stateOf(task: TaskRecord): VisibleTaskState
   leasesOf(sessionId: number): LeasedTask[]
   /** The ids of the sessions that hold at least one lease, in no fixed order. */

@@ -47,6 +47,7 @@ function replica(rot: Partial<RecordReader> = {}): Machine {
     readTask: (name) => records.readTask(name),
     readSchedule: (name) => records.readSchedule(name),
     readReservation: (name) => records.readReservation(name),
+    readOutcomeList: (name) => records.readOutcomeList(name),
     ...rot,
   }
   return createMachine({ records: reader, meta: records.meta })

@@ -34,6 +34,7 @@ import { measureChanged, measureCreated, type Measurement } from './effects/meas
 import { type OrderState, registerOrder } from './ordering/ordering-rules.ts'
 import { Order } from './ordering/ordering-keys.ts'
 import { estimateScheduleBytes, estimateTaskBytes, reservationBytes } from './store/record-sizes.ts'
+import { createOutcomeLists, type OutcomeLists } from './store/outcome-lists.ts'
 import { Overlay } from './store/overlay.ts'
 import type {
   AttemptRecord,
@@ -73,11 +74,13 @@ export interface State extends OrderState {
   creationsUntilMs: number
   level: number
   stampedFrom: ShardMeta['stampedFrom']
+  outcomesSince: ShardMeta['outcomesSince']
   lostPeriod: ShardMeta['lostPeriod']
   readonly stateHash: StateHash
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
   readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>
+  readonly outcomeLists: OutcomeLists
   readonly counts: TaskCounts
   dueCounts: DueCounts
   readonly sessions: SessionTable
@@ -136,6 +139,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     creationsUntilMs: meta.creationsUntilMs ?? 0,
     level: meta.level ?? 0,
     stampedFrom: meta.stampedFrom,
+    outcomesSince: meta.outcomesSince,
     lostPeriod: meta.lostPeriod,
     stateHash: { high: meta.stateHashHigh, low: meta.stateHashLow },
     tasks: new Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>(
@@ -171,6 +175,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
       },
       { recordsMax: bounds.cleanRecordsMax, bytesMax },
     ),
+    outcomeLists: createOutcomeLists(reader, { recordsMax: bounds.cleanRecordsMax, bytesMax }),
     counts: new TaskCounts(meta.counts ?? []),
     dueCounts: new DueCounts(),
     sessions,
@@ -409,7 +414,7 @@ function addTask(state: State, task: TaskRecord): void {
   state.transitions?.push({ was: undefined, task: { ...task } })
 }
 
-/** Stores a record without reporting it as a new task. This is the inverse of `removeTask`. */
+/** Stores a record without reporting it as a new task. This is the inverse of `discardTask`. */
 export function storeTask(state: State, task: TaskRecord): void {
   const timer = state.tasks.insert(task)
   state.taskCount += 1
@@ -420,7 +425,8 @@ export function storeTask(state: State, task: TaskRecord): void {
   setTimer(state, task, timer)
 }
 
-export function removeTask(state: State, task: TaskRecord): void {
+/** Removes an ended task without a trace. Commands use `removeTask`, which keeps a run's outcome. */
+export function discardTask(state: State, task: TaskRecord): void {
   assert(tasks.hasEnded(task), 'only an ended task is removed', () => task.key)
   if (task.lease !== undefined) dropLease(state, task)
   state.observer?.beforeTaskRemoval(task)

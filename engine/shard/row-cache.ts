@@ -25,6 +25,7 @@ import {
 } from '#machine'
 import { keys, type ReadPriority, readPriorities, splitIntoReads, type StateStore } from '#storage'
 import type { CacheBounds } from './backlog-budget.ts'
+import { decodeOutcomeList } from './codec/outcome-codec.ts'
 import { decodeReservation, decodeSchedule, decodeTask } from './codec/record-codec.ts'
 import { type CachedRow, type RowBudget, rowBudgetOf } from './row-budget.ts'
 
@@ -35,6 +36,7 @@ const keyBuilders = {
   task: keys.taskKey,
   schedule: keys.scheduleKey,
   reservation: keys.reservationKey,
+  outcomes: keys.outcomesKey,
 } as const
 
 /** The promise never rejects. It is undefined if there is nothing to wait for. */
@@ -65,6 +67,7 @@ export class RowCache implements RecordLoader {
     task: new Map(),
     schedule: new Map(),
     reservation: new Map(),
+    outcomes: new Map(),
   }
   /** The reads whose end wakes the scheduler. */
   readonly #awaitedReads = new WeakSet<object>()
@@ -85,6 +88,10 @@ export class RowCache implements RecordLoader {
       readReservation: (key) => {
         const bytes = this.#get('reservation', key)
         return bytes && decodeReservation(bytes)
+      },
+      readOutcomeList: (key) => {
+        const bytes = this.#get('outcomes', key)
+        return bytes && decodeOutcomeList(bytes)
       },
     }
     const { meta, bounds = {} } = options
@@ -156,6 +163,7 @@ export class RowCache implements RecordLoader {
       readSchedule: (key) => (has('schedule', key) ? machine.readSchedule(key) : undefined),
       readReservation: (key) =>
         has('reservation', key) ? machine.readReservation(key) : undefined,
+      readOutcomeList: (key) => (has('outcomes', key) ? machine.readOutcomeList(key) : undefined),
     })
     // If a row cannot be decoded, the caller's own read will report that.
     return this.#load(wanted, priority)

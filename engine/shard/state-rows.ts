@@ -12,6 +12,7 @@ import {
 } from '#machine'
 import { IndexWriter, keys, LargeWrite, type StateBatch, type StateStore } from '#storage'
 import { encodeDueHead } from './codec/due-codec.ts'
+import { decodeOutcomeList, encodeOutcomeList } from './codec/outcome-codec.ts'
 import { packTask } from './codec/packed-task.ts'
 import {
   decodeReservation,
@@ -50,6 +51,10 @@ export function recordReader(store: StateStore, raftGroup: RaftGroupId): RecordR
     readReservation(key) {
       const bytes = store.get(keys.reservationKey(raftGroup, key))
       return bytes === undefined ? undefined : decodeReservation(bytes)
+    },
+    readOutcomeList(key) {
+      const bytes = store.get(keys.outcomesKey(raftGroup, key))
+      return bytes === undefined ? undefined : decodeOutcomeList(bytes)
     },
   }
 }
@@ -171,6 +176,8 @@ function encodeRecord(to: Flush, change: RecordChange): void {
     writeRow(to, keys.lendTaskKey(group, key), value)
   } else if (change.type === 'schedule') {
     writeRow(to, keys.scheduleKey(group, key), change.record && encodeSchedule(change.record))
+  } else if (change.type === 'outcomes') {
+    writeRow(to, keys.outcomesKey(group, key), change.record && encodeOutcomeList(change.record))
   } else {
     const value = change.record && encodeReservation(change.record)
     writeRow(to, keys.reservationKey(group, key), value)

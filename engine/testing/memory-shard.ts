@@ -55,7 +55,12 @@ export class MemoryShard implements LeadingShard {
 
   constructor(time: TestTime) {
     const none = (): undefined => undefined
-    const records = { readTask: none, readSchedule: none, readReservation: none }
+    const records = {
+      readTask: none,
+      readSchedule: none,
+      readReservation: none,
+      readOutcomeList: none,
+    }
     this.#time = time
     this.#due = new DueTasks(createMachine({ records, meta: emptyShardMeta }))
     this.#due.machine.beginLoad(time.nowMs + 24 * hourMs)

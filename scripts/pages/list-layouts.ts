@@ -8,6 +8,7 @@ import {
   type RecordShape,
   type Shape,
 } from '#engine/shard/codec/layout'
+import { outcomeList } from '#engine/shard/codec/outcome-codec'
 import { forms, packedParts } from '#engine/shard/codec/packed-entry'
 import type { Declared } from '#engine/shard/codec/packed-layout'
 import { packedTask } from '#engine/shard/codec/packed-task'
@@ -21,7 +22,7 @@ export const layoutsPage: GeneratedPage = {
   render,
 }
 
-const records = { task, schedule, reservationRecord, meta, dueExtra, rareParts }
+const records = { task, schedule, reservationRecord, meta, dueExtra, rareParts, outcomeList }
 
 function render(): string {
   const parts = new Parts()
@@ -38,7 +39,7 @@ function render(): string {
 # Stored fields
 
 The fields of [log entries and state records](storage-layout.md) in their stored order. The types in
-\`engine/machine/command.ts\`, \`records.ts\` and \`schedule-records.ts\` say what each one means.
+\`engine/machine/command.ts\`, \`records.ts\`, \`schedule-records.ts\` and \`outcome-records.ts\` say what each one means.
 
 | notation | meaning |
 |---|---|

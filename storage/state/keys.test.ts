@@ -29,6 +29,7 @@ const anyKey: fc.Arbitrary<keys.StateKey> = fc
       endedMs: u48,
       number: u53,
     }),
+    fc.record({ type: fc.constant('outcomes' as const), group, key: text }),
     fc.record({ type: fc.constant('reservation' as const), group, key: text }),
     fc.record({ type: fc.constantFrom('lease', 'catalog', 'undo'), group, number: u53 }),
     fc.record({ type: fc.constant('meta' as const), group }),
@@ -55,6 +56,8 @@ function build(key: keys.StateKey): Uint8Array {
       return keys.dueKey(key.group, key.dueMs, key.number)
     case 'dead':
       return keys.deadKey(key.group, key)
+    case 'outcomes':
+      return keys.outcomesKey(key.group, key.key)
     case 'reservation':
       return keys.reservationKey(key.group, key.key)
     case 'undo':
@@ -105,6 +108,8 @@ function tupleOf(key: keys.StateKey): readonly Field[] {
       return [key.group, 'l', key.number]
     case 'meta':
       return [key.group, 'm']
+    case 'outcomes':
+      return [key.group, 'o', key.key]
     case 'catalog':
       return [key.group, 'r', key.number]
     case 'schedule':

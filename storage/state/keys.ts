@@ -12,6 +12,7 @@
 //             |         | left u48, number u64  | time left = 2^48 - 1 - ms of the end
 //   g         | 'l'     | number u64            | lease by number: task key
 //   g         | 'm'     |                       | meta record: applied index, state hash, clock
+//   g         | 'o'     | key utf-8             | outcomes that a schedule remembers
 //   g         | 'r'     | number u64            | catalog: a resource or a remembered request
 //   g         | 's'     | key utf-8             | schedule record
 //   g         | 't'     | key utf-8             | task record; key = namespace "/" id
@@ -64,6 +65,7 @@ const kinds = {
   dead: 0x65,
   lease: 0x6c,
   meta: 0x6d,
+  outcomes: 0x6f,
   catalog: 0x72,
   schedule: 0x73,
   task: 0x74,
@@ -80,9 +82,11 @@ const entryKeyBytes: ReadonlyMap<number, number> = new Map([
   [kinds.index, headBytes + 16],
 ])
 
+type TextKind = 'outcomes' | 'reservation' | 'schedule' | 'task'
+
 type RaftGroupKeyFields =
   | { type: 'audit'; index: number; place: number }
-  | { type: 'reservation' | 'schedule' | 'task'; key: string }
+  | { type: TextKind; key: string }
   | { type: 'dead'; queueHash: number; endedMs: number; number: number }
   | { type: 'due'; dueMs: number; number: number }
   | { type: 'events'; index: number; atMs: number; count: number }
@@ -132,6 +136,10 @@ export function scheduleKey(group: RaftGroupId, key: string): Uint8Array {
 
 export function reservationKey(group: RaftGroupId, key: string): Uint8Array {
   return textKey(checkedRaftGroup(group), kinds.reservation, key)
+}
+
+export function outcomesKey(group: RaftGroupId, key: string): Uint8Array {
+  return textKey(checkedRaftGroup(group), kinds.outcomes, key)
 }
 
 export interface DeadLetterPosition {
@@ -440,7 +448,8 @@ const numberedKinds: ReadonlyMap<number, 'lease' | 'catalog' | 'undo'> = new Map
   [kinds.undo, 'undo'],
 ])
 
-const textKinds: ReadonlyMap<number, 'reservation' | 'schedule' | 'task'> = new Map([
+const textKinds: ReadonlyMap<number, TextKind> = new Map([
+  [kinds.outcomes, 'outcomes'],
   [kinds.reservation, 'reservation'],
   [kinds.schedule, 'schedule'],
   [kinds.task, 'task'],

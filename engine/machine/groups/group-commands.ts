@@ -28,12 +28,13 @@ import { mayHaveStartedChildrenBeforeRestore } from '../tasks/lost-period.ts'
 import { trackOpenGroups } from './open-groups.ts'
 import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { linkChild } from './siblings.ts'
-import { amendFamily, insertTask, nowMs, ok, removeTask, type State } from '../state.ts'
+import { amendFamily, insertTask, nowMs, ok, type State } from '../state.ts'
 import { findOtherHandler } from '../tasks/job-keys.ts'
 import { refuseIfRunId } from '../tasks/reserved-ids.ts'
 import { refuseExisting } from '../tasks/create-task.ts'
 import { findPreviousOutcome } from '../tasks/write-preconditions.ts'
 import { dueAtMs, hasEnded, plainTask, waitDeadlineMs, neverMs } from '../tasks/task-rules.ts'
+import { removeTask } from '../tasks/remove-task.ts'
 
 /** The parent and the barrier to which children are added. */
 interface ChildDestination {

@@ -284,6 +284,8 @@ export interface TaskOrigin {
   readonly run?: RunOrigin | undefined
   /** The missed occurrences that a run's copy covers, as its original did. */
   readonly missed?: Pick<RunOrigin, 'missedCount' | 'firstMissedMs'> | undefined
+  /** In a run's copy, this is the original's `run.scheduleNumber`. */
+  readonly scheduleNumber?: number | undefined
 }
 
 export const runSources = ['SCHEDULE', 'MANUAL', 'BACKFILL', 'CATCHUP'] as const
@@ -308,6 +310,8 @@ export interface RunOrigin {
    * them if a calendar could have moved it, even if none did.
    */
   readonly listedTimes?: readonly number[] | undefined
+  /** The beginning of the reason that was given for the pause which skipped the occurrence. */
+  readonly pauseReason?: string | undefined
 }
 
 export const skipReasons = [
@@ -570,6 +574,11 @@ export interface ShardMeta {
    * field is absent until the shard reaches feature level 12.
    */
   readonly stampedFrom?: number | undefined
+  /**
+   * When the shard reached feature level 17 and began to keep outcomes. Schedules with a lower
+   * number may have lost runs of earlier times without a trace (OUTCOME-1).
+   */
+  readonly outcomesSince?: { readonly number: number; readonly atMs: number } | undefined
 }
 
 /** The time between the point to which a backup was restored and the end of the old cluster. */

@@ -64,10 +64,12 @@ export interface SchedulePause {
   readonly untilMs: number
 }
 
-/** The half-open interval [fromMs, untilMs). */
-export interface TimeSpan {
+/** A pause that has ended: the half-open interval [fromMs, untilMs). */
+export interface PauseSpan {
   readonly fromMs: number
   readonly untilMs: number
+  /** The beginning of the pause's reason. */
+  readonly reason?: string | undefined
 }
 
 /**
@@ -189,7 +191,7 @@ export interface ScheduleLife {
   readonly skippedSpec: Uint8Array
   readonly pause: SchedulePause | undefined
   /** Past pauses whose occurrences have not been processed yet, in ascending order. */
-  readonly pauses: readonly TimeSpan[]
+  readonly pauses: readonly PauseSpan[]
   readonly backlog: Backlog | undefined
   /** Every occurrence up to this time has been run, buffered or skipped. */
   readonly settledMs: number

@@ -15,6 +15,7 @@ import {
 } from '../records/schedule-records.ts'
 import { uncountRun } from '../schedules/jittered-runs.ts'
 import { occurrenceKey } from '../schedules/occurrence-name.ts'
+import { forgetFutureOutcomes } from '../schedules/remembered-outcomes.ts'
 import { scheduleOf } from '../schedules/run-slots.ts'
 import { reviseSchedule, startBufferedRuns, updateScheduleEnd } from '../schedules/schedule-runs.ts'
 import { changeSchedule, ok, type State, withdrawTask } from '../state.ts'
@@ -45,6 +46,7 @@ export function correctScheduleTimes(state: State, { key }: CorrectScheduleTimes
     s.nextNominalMs = 0
     if (s.lastNominalMs > nowMs) s.lastNominalMs = 0
   })
+  forgetFutureOutcomes(state, schedule, nowMs)
   startBufferedRuns(state, schedule)
   updateScheduleEnd(state, schedule)
   const signalledRuns = life.buffer
@@ -93,7 +95,7 @@ function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
         : { ...pause, atMs: nowMs, untilMs: pausedForMs > 0 ? nowMs + pausedForMs : pause.untilMs },
     pauses: life.pauses
       .filter(({ fromMs }) => fromMs < nowMs)
-      .map(({ fromMs, untilMs }) => ({ fromMs, untilMs: Math.min(untilMs, nowMs) })),
+      .map((span) => ({ ...span, untilMs: Math.min(span.untilMs, nowMs) })),
     buffer: life.buffer
       .filter((run) => !isPremature(run, nowMs))
       .map((run) =>

@@ -15,7 +15,7 @@ import {
   amendFamily,
   changeTask,
   ok,
-  removeTask,
+  discardTask,
   type State,
 } from '../state.ts'
 import { restartWrongBackoffs } from '../steps/step-backoffs.ts'
@@ -82,7 +82,8 @@ function correctEnd(state: State, task: TaskRecord): boolean {
   // does the record of a range of skipped times, some of which have really passed by now.
   const { firstMissedMs = 0 } = task.origin?.run ?? {}
   if (task.state !== 'SKIPPED' || (firstMissedMs !== 0 && firstMissedMs <= nowMs)) return false
-  removeTask(state, task)
+  // These times will still take place, so the schedule must not remember them as skipped.
+  discardTask(state, task)
   return true
 }
 

@@ -9,25 +9,15 @@ import { occurrenceKey, extractScheduleKey } from './occurrence-name.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { type BufferedRun, lifeOf, type ScheduleRecord } from '../records/schedule-records.ts'
 import type { Signal } from '../records/step-records.ts'
-import { changeSchedule, insertTask, removeTask, type State } from '../state.ts'
+import { changeSchedule, insertTask, type State } from '../state.ts'
 import { bufferedBytes } from '../store/record-sizes.ts'
 import { buildInitialTask, plainTask } from '../tasks/task-rules.ts'
+import { wasPassedOver } from './describe-outcome.ts'
+import { removeTask } from '../tasks/remove-task.ts'
 
 interface Records {
   readTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
-}
-
-/**
- * Returns whether an occurrence was skipped, expired or replaced before any of its work began. A
- * backfill may replace such a record.
- */
-export function wasPassedOver({ state, endReason, attemptCount, extra }: TaskRecord): boolean {
-  if (state !== 'SKIPPED' && state !== 'EXPIRED' && endReason !== 'REPLACED') return false
-  // A rerun has made a copy of it, which does the work.
-  if (extra?.lineage !== undefined) return false
-  // An attempt that was snoozed or given back is not counted, but it may have done some work.
-  return attemptCount === 0 && !extra?.snoozeCount && !extra?.family?.lastChild
 }
 
 /** Builds the record that a buffered occurrence will have. Its number is 0 until it is stored. */

@@ -39,6 +39,8 @@ import {
   updateJitteredRuns,
   withdrawJitteredRuns,
 } from './jittered-runs.ts'
+import { appendPauseSpan } from './past-pauses.ts'
+import { forgetOutcomes } from './remembered-outcomes.ts'
 import { buildRunDefinition } from './run-age.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import type { ReservationRecord, TaskRecord } from '../records/records.ts'
@@ -50,7 +52,6 @@ import {
   lifeOf,
   type ScheduleLife,
   type ScheduleRecord,
-  type TimeSpan,
 } from '../records/schedule-records.ts'
 import {
   startBufferedRuns,
@@ -389,12 +390,11 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
     resumeJitteredRuns(state, schedule, command)
   reviseSchedule(state, schedule, hash, (s) => {
     const life = lifeOf(s)
-    const span = { fromMs: life.pause?.atMs ?? atMs, untilMs: atMs }
     s.paused = false
     s.life = {
       ...life,
       pause: undefined,
-      pauses: catchUp ? life.pauses : appendPauseSpan(life.pauses, span),
+      pauses: catchUp ? life.pauses : appendPauseSpan(state, life, atMs),
       ...(isManual ? { failuresForgiven: life.failuresInRow } : {}),
     }
   })
@@ -421,14 +421,6 @@ function rememberWithoutChange(state: State, schedule: ScheduleRecord, hash: num
   changeSchedule(state, schedule, (s) => {
     s.requests = withRequest(s.requests, { hash, version: s.version, attempt: 0 })
   })
-}
-
-function appendPauseSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[] {
-  if (span.untilMs <= span.fromMs) return [...spans]
-  const [first, second, ...rest] = [...spans, span]
-  if (first === undefined || second === undefined) return [span]
-  if (rest.length + 2 <= limits.pausesKeptMax) return [first, second, ...rest]
-  return [{ fromMs: first.fromMs, untilMs: second.untilMs }, ...rest]
 }
 
 /**
@@ -462,6 +454,7 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
     cancelNow(state, task, { hash: 0, reason: '', end: 'SCHEDULE_DELETED' })
   }
   removeSchedule(state, schedule)
+  forgetOutcomes(state, schedule)
   // Start the redriven runs that were waiting for a slot. Without the schedule they would wait
   // forever.
   for (const task of runs.filter(awaitsSlot)) startRedrivenRun(state, task)

@@ -20,7 +20,8 @@ import {
   isBeingBackfilled,
   reorderAfterBackfilledRun,
 } from './backfill-room.ts'
-import { buildInheritedFields, wasPassedOver } from './buffered-runs.ts'
+import { buildInheritedFields } from './buffered-runs.ts'
+import { wasPassedOver } from './describe-outcome.ts'
 import { insertCallback } from '../tasks/callbacks.ts'
 import type { RunAnswer, StepItem } from '../command.ts'
 import { awaitsSlot } from '../records/family-records.ts'
@@ -31,6 +32,7 @@ import { limits } from '../limits.ts'
 import { capJitterIfInDoubt, hasFailedInDoubt, isRunInDoubt } from '../tasks/lost-period.ts'
 import { hasJitter, listIfJittered, unlistJittered, withdrawJitteredRuns } from './jittered-runs.ts'
 import { isCoveredByOtherRuns, listStartedTimes, noteMove } from './moved-runs.ts'
+import { findPauseReason } from './past-pauses.ts'
 import { buildRunDefinition } from './run-age.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import {
@@ -65,7 +67,6 @@ import {
   changeTask,
   insertSkipped,
   insertTask,
-  removeTask,
   type State,
 } from '../state.ts'
 import { bufferedBytes } from '../store/record-sizes.ts'
@@ -74,6 +75,7 @@ import { cancelNow } from '../tasks/cancel-task.ts'
 import { isRunIdTaken } from '../tasks/reserved-ids.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
+import { removeTask } from '../tasks/remove-task.ts'
 
 interface Offer extends Omit<BufferedRun, 'missedCount' | 'firstMissedMs'> {
   readonly overlap: OverlapPolicy
@@ -374,10 +376,12 @@ export function skip(
   const life = lifeOf(schedule)
   const range = { missedCount: count - 1, firstMissedMs: count === 1 ? 0 : firstMs }
   const times = count === 1 ? {} : { times: schedule.spec }
+  const pauseReason = reason === 'PAUSED' ? findPauseReason(state, life, lastMs) : undefined
+  const why = { skipReason: reason, ...(pauseReason !== undefined && { pauseReason }) }
   insertSkipped(state, {
     key,
     definition: { ...schedule.template, fireAtMs: lastMs, spec: life.skippedSpec },
-    origin: buildOrigin(schedule, lastMs, { source, ...range, skipReason: reason, ...times }),
+    origin: buildOrigin(schedule, lastMs, { source, ...range, ...why, ...times }),
   })
   const { counts, policy } = life
   const at = skipReasons.indexOf(reason as (typeof skipReasons)[number])

@@ -5,7 +5,12 @@
 import type { Command, CommandBatch, CreateTask, ScheduleStep } from '../command.ts'
 import { ancestorsOf } from '../groups/ancestors.ts'
 import type { DueRow, RecordReader } from '../machine.ts'
-import { extractScheduleKey, occurrenceKey } from '../schedules/occurrence-name.ts'
+import {
+  extractScheduleKey,
+  occurrenceKey,
+  parseOccurrenceKey,
+} from '../schedules/occurrence-name.ts'
+import { outcomeListKeys, visitRemembering } from '../schedules/remembered-outcomes.ts'
 import type { State } from '../state.ts'
 import { buildRequestKey } from '../tasks/idempotency.ts'
 import { buildJobDedupeKey } from '../tasks/job-keys.ts'
@@ -33,6 +38,7 @@ export function visitNeeds(
   const removals = listDueTimers(state, state.timers.removal, clockMs, removalCount)
   for (const { kind, key } of [...expiries, ...removals]) {
     if (kind === 'RESERVATION') records.readReservation(key)
+    else if (kind === 'RETENTION') visitRemoval(records, key)
     else visitTask(records, key)
   }
 }
@@ -68,7 +74,7 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
       return visitTask(records, command.key)
     case 'DeleteTask':
       visitRequest(records, command.key, command.requestHash)
-      return visitTask(records, command.key)
+      return visitRemoval(records, command.key)
     case 'BlameStep':
     case 'SignalTask':
     case 'CorrectTaskTimes':
@@ -103,8 +109,10 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
       return visitSchedule(records, command.key, command.step)
     case 'TriggerSchedule':
       for (const run of command.runs) records.readTask(occurrenceKey(command.key, run.nominalMs))
+      if (command.source === 'BACKFILL') visitOutcomes(records, command.key)
       return visitSchedule(records, command.key)
     case 'RemoveSchedule':
+      visitOutcomes(records, command.key)
       visitRequest(records, command.key, command.requestHash)
       return visitSchedule(records, command.key)
     case 'CorrectScheduleTimes':
@@ -164,6 +172,16 @@ function visitTask(records: RecordReader, key: string | undefined): void {
   for (const relative of [lastChild, link?.previous, link?.next, ...(link?.followers ?? [])]) {
     if (relative) records.readTask(relative)
   }
+}
+
+function visitRemoval(records: RecordReader, key: string): void {
+  visitTask(records, key)
+  const scheduleKey = parseOccurrenceKey(key)
+  if (scheduleKey !== undefined) visitRemembering(records, scheduleKey)
+}
+
+function visitOutcomes(records: RecordReader, scheduleKey: string): void {
+  for (const key of outcomeListKeys(scheduleKey)) records.readOutcomeList(key)
 }
 
 function visitSchedule(records: RecordReader, key: string, step?: ScheduleStep): void {

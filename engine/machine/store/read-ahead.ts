@@ -19,7 +19,12 @@ const scheduleHeapBytes = 1_900
 export function createReadAhead(state: State): ReadAhead {
   const { tasks, schedules, timers } = state
   const slab = new Slab()
-  const overlays = { task: tasks, schedule: schedules, reservation: state.reservations }
+  const overlays = {
+    task: tasks,
+    schedule: schedules,
+    reservation: state.reservations,
+    outcomes: state.outcomeLists,
+  }
   return {
     isInMemory: (type, key) => overlays[type].isInMemory(key),
     requestIfOnDisk: (key) => {

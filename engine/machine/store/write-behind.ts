@@ -26,6 +26,7 @@ export function buildMeta(state: State): ShardMeta {
     ...(state.level === 0 ? {} : { level: state.level }),
     ...(state.lostPeriod && { lostPeriod: state.lostPeriod }),
     ...(state.stampedFrom === undefined ? {} : { stampedFrom: state.stampedFrom }),
+    ...(state.outcomesSince && { outcomesSince: state.outcomesSince }),
   }
 }
 
@@ -34,6 +35,7 @@ export function takeChanges(state: State): ChangeSet {
     ...state.tasks.freeze(),
     ...state.schedules.freeze(),
     ...state.reservations.freeze(),
+    ...state.outcomeLists.freeze(),
   ]
   return { meta: buildMeta(state), changes }
 }
@@ -45,6 +47,7 @@ export function changesWritten(state: State): void {
   state.tasks.confirmFlush()
   state.schedules.confirmFlush()
   state.reservations.confirmFlush()
+  state.outcomeLists.confirmFlush()
 }
 
 export function beginLoad(state: State, untilMs: number): void {

@@ -21,7 +21,6 @@ import {
   changeTask,
   markEnded,
   ok,
-  removeTask,
   setCancelMark,
   type State,
 } from '../state.ts'
@@ -34,6 +33,7 @@ import {
   refuseIfVersionDiffers,
   withInFlightAttempt,
 } from './write-preconditions.ts'
+import { removeTask } from './remove-task.ts'
 
 export function cancelTask(state: State, command: CancelTask): Outcome {
   let task = readIncludingBuffered(state, command.key)

@@ -6,6 +6,7 @@
 import { isKnownDone } from '../attempts/late-success.ts'
 import type { CopySource, CreateTask, Outcome } from '../command.ts'
 import { parentOf, readChild, type Relatives } from '../groups/ancestors.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import type { TaskOrigin, TaskRecord } from '../records/records.ts'
 import { amendLineage, insertTask, ok, type State } from '../state.ts'
@@ -50,15 +51,17 @@ export function createCopy(state: State, command: CreateTask, source: CopySource
   const [above] = listStarters(state.tasks, original)
   const starter = above ? { key: above.key, number: above.number } : original.extra?.starter
   const extra = { ...plainTask, lineage: { id, keys }, ...(starter && { starter }) }
-  const origin = buildCopyOrigin(original)
+  const origin = buildCopyOrigin(state, original)
   return ok(insertTask(state, { key, definition, requests: [], origin, extra }).version)
 }
 
 /** A run's copy has the run's times. It has no `run`, so the schedule does not count it. */
-function buildCopyOrigin({ origin, state }: TaskRecord): TaskOrigin | undefined {
-  if (origin?.run === undefined) return origin
-  const { run, ...times } = origin
-  if (run.missedCount === 0 || state === 'SKIPPED') return times
+function buildCopyOrigin(state: State, original: TaskRecord): TaskOrigin | undefined {
+  if (original.origin?.run === undefined) return original.origin
+  const { run, ...plain } = original.origin
+  const isRemembered = isRuleActive(state, 'schedulesRememberOccurrences')
+  const times = isRemembered ? { ...plain, scheduleNumber: run.scheduleNumber } : plain
+  if (run.missedCount === 0 || original.state === 'SKIPPED') return times
   return { ...times, missed: { missedCount: run.missedCount, firstMissedMs: run.firstMissedMs } }
 }
 

@@ -22,7 +22,7 @@ import type {
   TaskExtra,
   TaskRecord,
 } from '../records/records.ts'
-import { addExtra, changeTask, insertTask, ok, removeTask, type State } from '../state.ts'
+import { addExtra, changeTask, insertTask, ok, type State } from '../state.ts'
 import { computeSparedFromMs, hasStepToRetry, isSpared } from '../steps/debounced-jobs.ts'
 import { hasReceivedSignals } from '../steps/step-list.ts'
 import { buildReplacingRevision, isKeyUnsafe, isRefusal } from './revisions.ts'
@@ -32,6 +32,7 @@ import { createCopy, rejoinLineage } from './copies.ts'
 import { redefine } from './edit-task.ts'
 import { refuseIfNamedByServer, refuseIfRunId } from './reserved-ids.ts'
 import { refuseIfStillNeeded } from './write-preconditions.ts'
+import { removeTask } from './remove-task.ts'
 
 export function createTask(state: State, command: CreateTask): Outcome {
   if (command.source !== undefined) return createCopy(state, command, command.source)

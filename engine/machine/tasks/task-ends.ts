@@ -8,6 +8,7 @@ import { countEnd } from '../groups/barriers.ts'
 import { notifyEnd } from './callbacks.ts'
 import { reportEndToLineage } from './lineage.ts'
 import { releaseReservation } from './idempotency.ts'
+import { rememberCompletedCopy } from '../schedules/remembered-outcomes.ts'
 import { handleHandlerStopped, handleRunEnded } from '../schedules/schedule-runs.ts'
 import type { State } from '../state.ts'
 import { sweepChildren } from '../groups/cancel-descendants.ts'
@@ -32,6 +33,7 @@ export function processEndedTasks(state: State): void {
       if (task.extra.family.link?.stage === 'called') reportEndToCaller(state, task)
     }
     if (task.origin?.run !== undefined) handleRunEnded(state, task)
+    else if (task.state === 'COMPLETED') rememberCompletedCopy(state, task)
   }
   ended.length = 0
 }

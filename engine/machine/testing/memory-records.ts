@@ -12,6 +12,7 @@ import {
   type ShardMeta,
   type TaskRecord,
 } from '../records/records.ts'
+import type { OutcomeList } from '../records/outcome-records.ts'
 import type { ScheduleRecord } from '../records/schedule-records.ts'
 import { buildDeadLetterRow } from '../tasks/task-rules.ts'
 
@@ -19,6 +20,7 @@ export class MemoryRecords implements RecordReader {
   readonly #tasks = new Map<string, TaskRecord>()
   readonly #schedules = new Map<string, ScheduleRecord>()
   readonly #reservations = new Map<string, ReservationRecord>()
+  readonly #outcomeLists = new Map<string, OutcomeList>()
   readonly #due = new Map<string, DueRow>()
   readonly #dead = new Map<string, DeadRow>()
   meta: ShardMeta = emptyShardMeta
@@ -33,6 +35,15 @@ export class MemoryRecords implements RecordReader {
 
   readReservation(key: string): ReservationRecord | undefined {
     return copyRecord(this.#reservations.get(key))
+  }
+
+  readOutcomeList(key: string): OutcomeList | undefined {
+    return copyRecord(this.#outcomeLists.get(key))
+  }
+
+  /** Returns all lists of outcomes, sorted by key. */
+  outcomeLists(): OutcomeList[] {
+    return sortedTextKeys(this.#outcomeLists).map((key) => this.readOutcomeList(key) as OutcomeList)
   }
 
   /** Returns all reservations, sorted by key. */
@@ -101,6 +112,12 @@ export class MemoryRecords implements RecordReader {
 
   #writeRecord(change: RecordChange): void {
     const { key } = change
+    if (change.type === 'outcomes') {
+      assert(change.record !== undefined || this.#outcomeLists.has(key), 'a removed list is stored')
+      if (change.record === undefined) this.#outcomeLists.delete(key)
+      else this.#outcomeLists.set(key, { ...change.record })
+      return
+    }
     if (change.type === 'reservation') {
       assert(
         change.record !== undefined || this.#reservations.has(key),

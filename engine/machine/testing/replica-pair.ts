@@ -147,6 +147,7 @@ export function assertReplicasAgree(world: World): void {
   assert.deepEqual(world.replica.records.tasks(), world.leader.records.tasks())
   assert.deepEqual(world.replica.records.schedules(), world.leader.records.schedules())
   assert.deepEqual(world.replica.records.reservations(), world.leader.records.reservations())
+  assert.deepEqual(world.replica.records.outcomeLists(), world.leader.records.outcomeLists())
 }
 
 /**

@@ -23,9 +23,10 @@ import { closeLostPeriod } from '../tasks/lost-period.ts'
 import type { DueRow } from '../machine.ts'
 import { expireSessions, extendLiveSessions } from '../attempts/sessions.ts'
 import { unlinkChild } from '../groups/siblings.ts'
-import { amendFamily, ok, removeTask, type State, type StateView } from '../state.ts'
+import { amendFamily, ok, type State, type StateView } from '../state.ts'
 import { resumeSweep, sweepChildren } from '../groups/cancel-descendants.ts'
 import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule } from '../tasks/task-rules.ts'
+import { removeTask } from '../tasks/remove-task.ts'
 
 export function advanceClock(state: State, command: AdvanceClock): Outcome {
   const jumpMs = Math.max(0, command.clockMs - state.clockMs)

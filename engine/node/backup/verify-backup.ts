@@ -22,6 +22,7 @@ import { assertRestored } from '#engine/cluster/membership/node-identity'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { S3Config } from '#engine/kernel/backup-config'
 import { type NodeConfig, parseConfig } from '#engine/kernel/config'
+import { decodeOutcomeList } from '#engine/shard/codec/outcome-codec'
 import { decodeReservation, decodeSchedule, decodeTask } from '#engine/shard/codec/record-codec'
 import { ShardReplica } from '#engine/shard/replica'
 import { TallyRecount, TaskCounts } from '#machine'
@@ -202,6 +203,7 @@ async function scanRaftGroup(store: StateStore, raftGroup: RaftGroupId, contents
         decodeSchedule(value)
         contents.schedules += 1
       } else if (type === 'reservation') decodeReservation(value)
+      else if (type === 'outcomes') decodeOutcomeList(value)
     }
   }
   const fault = tallies.describeMismatch()

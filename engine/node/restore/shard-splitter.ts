@@ -100,6 +100,7 @@ export class ShardSplitter {
       case 'task':
         return this.#putTask(batch, row, this.#route(parsed.key))
       case 'schedule':
+      case 'outcomes':
         return this.#copy(batch, row, this.#route(parsed.key))
       case 'reservation':
         return this.#putReservation(batch, row)

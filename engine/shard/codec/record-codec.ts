@@ -116,7 +116,7 @@ export interface StoredMembership {
 
 const numbers = listOf(number)
 
-export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(17, {
+export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(18, {
   appliedIndex: number,
   appliedTerm: number,
   clockMs: number,
@@ -173,6 +173,7 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
     }),
     { since: 14 },
   ),
+  outcomesSince: optional(recordLayout(2, { number, atMs: number }), { since: 17 }),
 })
 
 /**

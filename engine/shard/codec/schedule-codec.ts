@@ -44,14 +44,14 @@ import { signal } from './step-layout.ts'
 
 export const overlap = oneOf(overlapPolicies, 'overlap policy')
 export const source = oneOf(runSources, 'run source')
-const skipReason = oneOf(['NONE', ...skipReasons], 'skip reason')
+export const skipReason = oneOf(['NONE', ...skipReasons], 'skip reason')
 
 export const listedTimes: Optional<readonly number[]> = optional(listOf(number), {
   since: 15,
   isDroppable: true,
 })
 
-const run = recordLayout<RunOrigin>(7, {
+const run = recordLayout<RunOrigin>(8, {
   scheduleNumber: number,
   source,
   missedCount: number,
@@ -59,13 +59,15 @@ const run = recordLayout<RunOrigin>(7, {
   skipReason,
   times: optional(bytes, { since: 0 }),
   listedTimes,
+  pauseReason: optional(text, { since: 17 }),
 })
 
-export const origin = recordLayout<TaskOrigin>(4, {
+export const origin = recordLayout<TaskOrigin>(5, {
   scheduleKey: text,
   nominalMs: number,
   run: optional(run, { since: 0 }),
   missed: optional(recordLayout(2, { missedCount: number, firstMissedMs: number }), { since: 14 }),
+  scheduleNumber: optional(number, { since: 17 }),
 })
 
 const scheduleCallback: Codec<ScheduleCallback> = {
@@ -192,7 +194,9 @@ export const life = recordLayout<ScheduleLife>(34, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
-  pauses: listOf(recordLayout(2, { fromMs: number, untilMs: number })),
+  pauses: listOf(
+    recordLayout(3, { fromMs: number, untilMs: number, reason: optional(text, { since: 17 }) }),
+  ),
   backlog,
   settledMs: number,
   awaitsEnd: flag,

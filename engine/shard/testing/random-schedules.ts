@@ -57,9 +57,11 @@ export const origin: fc.Arbitrary<TaskOrigin> = complete({
       skipReason,
       times: maybe(bytes),
       listedTimes: maybe(list(natural)),
+      pauseReason: maybe(text),
     }),
   ),
   missed: maybe(complete({ missedCount: natural, firstMissedMs: natural })),
+  scheduleNumber: maybe(natural),
 })
 
 function arbitraryPolicy(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<SchedulePolicy> {
@@ -135,7 +137,7 @@ export function arbitraryLife(
     policy: arbitraryPolicy(definition),
     skippedSpec: bytes,
     pause: orUndefined(complete({ reason: text, by: text, atMs: natural, untilMs: natural })),
-    pauses: list(complete({ fromMs: natural, untilMs: natural })),
+    pauses: list(complete({ fromMs: natural, untilMs: natural, reason: maybe(text) })),
     backlog: orUndefined(backlog),
     settledMs: natural,
     awaitsEnd: flag,

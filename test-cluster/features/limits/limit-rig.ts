@@ -130,7 +130,12 @@ class RigShard {
     const now = (): number => queue.nowMs
     this.clock = { monotonicMs: now, wallMs: now, after, soon: (act) => void after(0, act) }
     const none = (): undefined => undefined
-    const records = { readTask: none, readSchedule: none, readReservation: none }
+    const records = {
+      readTask: none,
+      readSchedule: none,
+      readReservation: none,
+      readOutcomeList: none,
+    }
     this.due = new DueTasks(createMachine({ records, meta: emptyShardMeta }))
     this.machine = this.due.machine
     this.machine.beginLoad(epochMs + dayMs)

@@ -94,7 +94,12 @@ export class PermitRig {
 
   constructor(sibling?: PermitRig) {
     const none = (): undefined => undefined
-    const records = { readTask: none, readSchedule: none, readReservation: none }
+    const records = {
+      readTask: none,
+      readSchedule: none,
+      readReservation: none,
+      readOutcomeList: none,
+    }
     const due = new DueTasks(createMachine({ records, meta: emptyShardMeta }))
     due.machine.beginLoad(2 * shardMs)
     due.machine.endLoad()
