@@ -389,6 +389,7 @@ export const fieldRows: FieldTable = {
       flag: '--exclude-time <time>', help: 'a single time to exclude',
       label: 'Except at', section: 'times',
     },
+    excludeDates: { since: 17, byHand: '--exclude-time' },
     calendars: {
       flag: '--calendar <id[=mode]>',
       help: 'apply a calendar: exclude (default), only, next-day, previous-day',
@@ -407,6 +408,7 @@ export const fieldRows: FieldTable = {
       flag: '--end <time>', help: 'latest time, inclusive',
       label: 'Not after', section: 'times',
     },
+    endDate: { since: 17, byHand: '--end' },
     shortMonths: {
       isDetail: true, flag: '--short-months <policy>',
       help: 'for a day that a month lacks, such as the 31st: skip, last-day',

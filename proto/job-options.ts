@@ -92,6 +92,9 @@ const jobRows: { readonly [M in Message]: { readonly [F in keyof FieldTable[M]]?
     times: plainScheduleOnly,
     excludeCron: plainScheduleOnly,
     excludeTimes: plainScheduleOnly,
+    excludeDates: plainScheduleOnly,
+    endDate: { excluded: 'the option for the end time takes a date too' },
+    endTime: { doc: 'The last possible time, included. By default there is no end.' },
   },
   Schedule: {
     namespace: setByJob,

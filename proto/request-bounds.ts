@@ -30,6 +30,7 @@ const ownLimits: Readonly<Record<string, number>> = {
   rrules: apiLimits.rruleCountMax,
   times: apiLimits.singleTimeCountMax,
   excludeTimes: apiLimits.singleTimeCountMax,
+  excludeDates: apiLimits.singleTimeCountMax,
   calendars: apiLimits.calendarUseCountMax,
   days: apiLimits.calendarDayCountMax,
   heldLeases: 2 * apiLimits.workerCapacityMax,

@@ -109,7 +109,7 @@ function timesDetails(schedule: Schedule): Details {
     const mode = formatEnumOption('CALENDAR_MODE_', use.mode)
     return `${text(use.calendarId)}${mode === '' ? '' : `=${mode}`}`
   })
-  const excluded = [...(spec.excludeCron ?? []), ...(spec.excludeTimes ?? [])]
+  const excluded = [spec.excludeCron, spec.excludeDates, spec.excludeTimes].flatMap((one) => one ?? [])
   return [
     ['when', describeTimes(schedule).join('; ')],
     ['in words', text(schedule.specSummary)],
@@ -119,7 +119,7 @@ function timesDetails(schedule: Schedule): Details {
     ['dst gap', formatEnumOption('DST_GAP_POLICY_', spec.dstGapPolicy)],
     ['dst overlap', formatEnumOption('DST_OVERLAP_POLICY_', spec.dstOverlapPolicy)],
     ['start', text(spec.startTime)],
-    ['end', text(spec.endTime)],
+    ['end', text(spec.endDate ?? spec.endTime)],
   ]
 }
 

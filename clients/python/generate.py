@@ -65,7 +65,7 @@ DECODED = '''
 FIELDS_HEAD = '''"""The keyword arguments that define tasks, schedules and queues."""
 
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 from typing import TypedDict
 
 from schedd import models
@@ -89,11 +89,17 @@ WIDER = {
     "rrule": "Sequence[str] | str",
     "every": "Sequence[models.IntervalSpec] | models.IntervalSpec | timedelta",
     "task": "TemplateFields",
+    "end_time": "datetime | date | None",
+    "end_date": "str | date | None",
+    "exclude_times": "Sequence[datetime] | Sequence[datetime | date]",
+    "exclude_dates": "Sequence[str] | Sequence[str | date]",
 }
 
 # These docstrings replace the schema's comment where it is not true of the keyword argument.
 NOTES = {
     "payload": "Bytes are sent unchanged, a string as UTF-8 `text/plain`, anything else as JSON.",
+    "end_time": "The last possible time, included. A `date` means that whole day in `time_zone`.",
+    "exclude_times": "Single times to exclude. A `date` means that whole day. At most 1000.",
     "trace_context": "Default: OpenTelemetry's active span.",
 }
 
@@ -112,7 +118,7 @@ NO_KEYWORDS = {"namespace", "etag", "scheduleId", "queueId", "spec", "overridePa
 JOB_OPTIONS_HEAD = '''"""The options of jobs that stand for fields of tasks and schedules."""
 
 from collections.abc import Callable, Mapping, Sequence
-from datetime import datetime
+from datetime import date, datetime
 from typing import Literal, TypedDict
 
 from schedd import models
@@ -138,6 +144,7 @@ JOB_HINTS = {
     "cron": "str | Sequence[str]",
     "every": "Duration",
     "rrule": "str",
+    "end_time": "datetime | date",
 }
 
 QUEUE_OPTION_NAMES = {"attemptTimeout": "timeout", "retryPolicy": "retry"}

@@ -31,6 +31,7 @@ export function outlastsCalendar(
   { calendar, endMs }: CalendarEnd,
 ): boolean {
   if (!spec?.calendars.some(({ calendarId }) => calendarId === calendar.calendarId)) return false
+  if (spec.endDate !== '') return Date.parse(spec.endDate) >= endMs
   return (timestampMs(spec.endTime) ?? Infinity) > endMs
 }
 

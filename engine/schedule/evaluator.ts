@@ -7,7 +7,7 @@
 //       next search continues from there.
 //   EVALUATOR-3. At most one occurrence per second: the earliest wins.
 
-import { closedDaysMax, DayRules } from './calendar-days.ts'
+import { type CalendarUse, closedDaysMax, DayRules } from './calendar-days.ts'
 import { EarlierDays, type ListedTimes, type PinnedDays } from './earlier-days.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
 import { MovedTimes } from './moved-times.ts'
@@ -76,6 +76,8 @@ export class Evaluator {
   isShareable: boolean
   /** True if all times are at fixed local hours, such as 09:00, and no rule means "every hour". */
   readonly hasFixedHours: boolean
+  /** The latest possible time, or Infinity. */
+  readonly endMs: number
   private readonly rules: readonly Rule[]
   private readonly wallRules: readonly WallRule[]
   private readonly completions: PlainSpec['intervals']
@@ -112,12 +114,12 @@ export class Evaluator {
       spec.intervals.length + spec.times.length === 0 && !checked.cron.some((one) => one.hourIsWild)
     this.wallRules = walls
     this.rules = [...walls, ...others]
-    const endMs = spec.endMs ?? Infinity
-    this.untilMs = Math.min(endMs + 1, timeMaxSeconds * 1000)
+    this.endMs = checked.endMs
+    this.untilMs = Math.min(this.endMs + 1, timeMaxSeconds * 1000)
     this.completions = spec.intervals.filter(({ anchor }) => anchor === 'COMPLETION')
     this.excludedMs = spec.excludeTimes.length === 0 ? noTimes : new Set(spec.excludeTimes)
     this.exclusions = exclusions
-    this.days = new DayRules(zone, spec.calendars ?? [])
+    this.days = new DayRules(zone, listCalendarUses(spec))
     if (spec.calendars?.some(({ mode }) => mode === 'PREVIOUS_DAY')) {
       this.earlier = new EarlierDays(this.days, pins)
       this.source = { spec, seed }
@@ -503,6 +505,13 @@ export function compileSpec(spec: PlainSpec, seed: string): Evaluator {
     if (!(error instanceof RruleError)) throw error
     throw new SpecError([{ field: 'rrules', description: error.message }])
   }
+}
+
+/** Excluded dates act as one more calendar, so they also stop a run that was moved onto them. */
+function listCalendarUses({ calendars = [], excludeDates = [] }: PlainSpec): readonly CalendarUse[] {
+  if (excludeDates.length === 0) return calendars
+  const calendar = { days: excludeDates, annualDays: [], weekdays: [] }
+  return [...calendars, { mode: 'EXCLUDE', calendar }]
 }
 
 function hasBudgetLeft({ days, ofRules }: SearchWindow): boolean {

@@ -1,9 +1,9 @@
 // A schedule's time specification as plain values, with its limits and validation.
 
-import type { CalendarUse } from './calendar-days.ts'
+import { type CalendarUse, findInstantsOfWallTime } from './calendar-days.ts'
 import { CronError } from './cron-syntax.ts'
 import { type CronFields, parseCron } from './cron.ts'
-import { timeMaxSeconds, yearMax } from './months.ts'
+import { daySeconds, timeMaxSeconds, yearMax } from './months.ts'
 import { parseRrule, type Rrule, RruleError } from './rrule-syntax.ts'
 import { type Zone, ZoneError, zoneOf } from './zone.ts'
 import type { GapPolicy, OverlapPolicy } from './zoned-rule.ts'
@@ -29,6 +29,10 @@ export interface PlainSpec {
   readonly startMs: number | undefined
   /** The latest time, inclusive, or undefined if there is no end. */
   readonly endMs: number | undefined
+  /** The last local day, such as `2027-03-10`, instead of `endMs`. */
+  readonly endDate?: string | undefined
+  /** Local days to leave out, as an excluding calendar does. */
+  readonly excludeDates?: readonly string[]
   readonly timeZone: string
   readonly gap: GapPolicy
   readonly overlap: OverlapPolicy
@@ -80,6 +84,8 @@ export interface CheckedSpec {
   readonly excludeCron: readonly CronFields[]
   readonly rrules: readonly Rrule[]
   readonly zone: Zone
+  /** The latest time, inclusive, whether it was given as a time or a date. It may be Infinity. */
+  readonly endMs: number
 }
 
 /** Throws {@link SpecError}. `seed`, the schedule's id, determines the values of `H`. */
@@ -114,13 +120,39 @@ export function checkSpec(spec: PlainSpec, seed: string): CheckedSpec {
     report('end_time', 'is before start_time; make it the same or later, or leave it unset')
   }
   const zone = tryParse(() => zoneOf(spec.timeZone || 'UTC'), 'time_zone', report)
+  spec.excludeDates?.forEach((date, at) => checkDate(date, `exclude_dates[${at}]`, report))
+  const endMs = resolveEnd(spec, zone, report)
   if (violations.length > 0 || zone === undefined) throw new SpecError(violations)
-  if (spec.usesLastDay !== true) return { cron, excludeCron, rrules, zone }
+  if (spec.usesLastDay !== true) return { cron, excludeCron, rrules, zone, endMs }
   const clamped = <T>(parsed: T): T => ({ ...parsed, usesLastDay: true })
-  return { cron: cron.map(clamped), excludeCron, rrules: rrules.map(clamped), zone }
+  return { cron: cron.map(clamped), excludeCron, rrules: rrules.map(clamped), zone, endMs }
 }
 
 type Report = (field: string, description: string) => void
+
+/**
+ * A day ends just before the next one begins. That is not always at 23:59:59, since some zones
+ * change their clocks at midnight.
+ */
+function resolveEnd(spec: PlainSpec, zone: Zone | undefined, report: Report): number {
+  const { endDate, endMs, startMs = 0 } = spec
+  if (endDate === undefined) return endMs ?? Infinity
+  if (endMs !== undefined) report('end_date', 'is given beside end_time; leave one out')
+  if (!checkDate(endDate, 'end_date', report) || zone === undefined) return Infinity
+  const [nextDayMs = 0] = findInstantsOfWallTime(zone, Date.parse(endDate) / 1000 + daySeconds)
+  if (nextDayMs <= startMs) {
+    report('end_date', 'is before start_time; make it the same day or later, or leave it unset')
+  }
+  return nextDayMs - 1
+}
+
+function checkDate(date: string, field: string, report: Report): boolean {
+  const ms = Date.parse(date)
+  // Date.parse reads 30 February as 2 March, so the date must also print as it was written.
+  const isDate = ms >= 0 && ms < timeMaxSeconds * 1000 && new Date(ms).toJSON().slice(0, 10) === date
+  if (!isDate) report(field, `is not a day from 1970 to ${yearMax}; write it as YYYY-MM-DD`)
+  return isDate
+}
 
 function checkCounts(spec: PlainSpec, report: Report): void {
   const rrules = spec.rrules ?? []
@@ -137,6 +169,7 @@ function checkCounts(spec: PlainSpec, report: Report): void {
     ['times', spec.times.length, specLimits.timesMax],
     ['exclude_cron', spec.excludeCron.length, specLimits.excludeCronMax],
     ['exclude_times', spec.excludeTimes.length, specLimits.excludeTimesMax],
+    ['exclude_dates', spec.excludeDates?.length ?? 0, specLimits.excludeTimesMax],
   ] as const
   for (const [field, count, max] of counts) {
     if (count > max) report(field, `has ${count} entries; at most ${max}: use several schedules`)

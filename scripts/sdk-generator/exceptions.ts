@@ -123,9 +123,10 @@ const tasks: Readonly<Record<string, View>> = {
   Jitter: {
     input: 'JitterInput',
     output: 'JitterInput',
+    hasPaths: true,
     fields: { max: { required: true, always: true }, mode: sendsDefault },
   },
-  Fairness: { fields: { key: required, weight: { or: '1' } } },
+  Fairness: { hasPaths: true, fields: { key: required, weight: { or: '1' } } },
   TraceContext: { fields: { traceparent: required } },
   Callback: {
     fields: {
@@ -217,6 +218,7 @@ const schedules: Readonly<Record<string, View>> = {
       rrules: someTexts,
       excludeCron: someTexts,
       timeZone: { or: "'UTC'" },
+      endDate: { or: 'undefined' },
     },
   },
   IntervalSpec: {
@@ -322,6 +324,7 @@ const queues: Readonly<Record<string, View>> = {
   RateLimit: {
     input: 'Limit',
     output: 'Limit',
+    hasPaths: true,
     fields: {
       maxDispatchesPerSecond: 'perSecond',
       maxBurstSize: 'burst',
@@ -331,6 +334,7 @@ const queues: Readonly<Record<string, View>> = {
   RetentionPolicy: {
     input: 'Retention',
     output: 'Retention',
+    hasPaths: true,
     fields: {
       byState: {
         ...byState,
@@ -339,7 +343,7 @@ const queues: Readonly<Record<string, View>> = {
       },
     },
   },
-  DeadLetterPolicy: { input: 'DeadLetterSettings', output: 'DeadLetterSettings' },
+  DeadLetterPolicy: { input: 'DeadLetterSettings', output: 'DeadLetterSettings', hasPaths: true },
   QueueStats: {
     output: 'QueueStats',
     fields: {
@@ -390,7 +394,7 @@ const configuration: Readonly<Record<string, View>> = {
     isArgument: true,
     fields: { namespace: required, quotas: always },
   },
-  NamespaceQuotas: { input: 'Quotas' },
+  NamespaceQuotas: { input: 'Quotas', hasPaths: true },
   NamespaceUsage: { output: 'NamespaceUsage' },
   Calendar: {
     input: 'CalendarInput',
@@ -466,7 +470,9 @@ const configuration: Readonly<Record<string, View>> = {
       repeatInterval: ruleMs,
     },
   },
+  FailingReceiversCondition: { hasPaths: true },
   LateTasksCondition: { fields: { lateAfter: ruleMs } },
+  ProblemsCondition: { hasPaths: true },
   Alert: { fields: { condition: always } },
   AlertDelivery: { fields: { lastError: { or: 'undefined' }, failingSinceTime: 'failingSince' } },
 }

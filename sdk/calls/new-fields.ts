@@ -2,13 +2,17 @@
 // that it does not know. Without its condition on the payload, a bulk cancel of one customer's
 // tasks would cancel everybody's.
 
-import type { TaskFilter } from '../../proto/index.ts'
+import type { ScheduleSpec, TaskFilter } from '../../proto/index.ts'
 import { SchedulerError } from '../base/errors.ts'
 
 interface Request {
   readonly filter?: TaskFilter | null
   readonly onlySettled?: boolean
   readonly skipCompensated?: boolean
+  readonly spec?: ScheduleSpec | null
+  readonly schedule?: Request | null
+  readonly schedules?: readonly Request[]
+  readonly resources?: readonly Request[]
 }
 
 interface Requirement {
@@ -25,6 +29,15 @@ interface Requirement {
  */
 const requirements: readonly Requirement[] = [
   {
+    // Without these fields, a schedule would run after its end or on an excluded day.
+    version: '0.13.0',
+    featureLevel: 17,
+    fields: {
+      'spec.end_date': (request) => someSpec(request, ({ endDate }) => endDate),
+      'spec.exclude_dates': (request) => someSpec(request, (spec) => spec.excludeDates?.length),
+    },
+  },
+  {
     // The oldest version that this client supports. These fields narrow what an operation changes.
     version: '0.12.0',
     featureLevel: 16,
@@ -37,6 +50,14 @@ const requirements: readonly Requirement[] = [
     },
   },
 ]
+
+/** Returns whether any schedule of a request has a spec that passes the test. */
+function someSpec(request: Request, test: (spec: ScheduleSpec) => unknown): boolean {
+  const { spec, schedule } = request
+  if (spec) return Boolean(test(spec))
+  if (schedule) return someSpec(schedule, test)
+  return (request.schedules ?? request.resources)?.some((one) => someSpec(one, test)) ?? false
+}
 
 interface NewField extends Omit<Requirement, 'fields'> {
   readonly name: string

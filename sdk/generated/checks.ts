@@ -203,6 +203,8 @@ export const checkScheduleTimes: Check = shape<ScheduleTimes>({
   dstGapPolicy: oneOf('SHIFT_FORWARD', 'SKIP'),
   dstOverlapPolicy: oneOf('FIRST', 'LAST', 'BOTH'),
   shortMonths: oneOf('SKIP', 'LAST_DAY'),
+  endDate: text,
+  excludeDates: listOf(text),
 })
 
 export const checkCatchup: Check = shape<Catchup>({
@@ -262,6 +264,8 @@ export const checkScheduleInput: Check = shape<ScheduleInput>({
   namespace: text,
   pausedFor: text,
   shortMonths: oneOf('SKIP', 'LAST_DAY'),
+  endDate: text,
+  excludeDates: listOf(text),
   retentionMaxCount: whole,
   retentionMsByState: elsewhere,
 })
@@ -303,6 +307,8 @@ export const checkScheduleSettings: Check = shape<ScheduleSettings>({
   retentionMs: elsewhere,
   callbacks: listOf(checkScheduleCallbackInput),
   shortMonths: oneOf('SKIP', 'LAST_DAY'),
+  endDate: text,
+  excludeDates: listOf(text),
   retentionMaxCount: whole,
   retentionMsByState: elsewhere,
 })

@@ -533,6 +533,8 @@ export function scheduleSpecOf(wire: MessageOutputs['ScheduleSpec']): ScheduleSp
     dstGapPolicy: optionalName('DST_GAP_POLICY_', wire.dstGapPolicy) ?? 'SHIFT_FORWARD',
     dstOverlapPolicy: optionalName('DST_OVERLAP_POLICY_', wire.dstOverlapPolicy) ?? 'FIRST',
     shortMonths: optionalName('SHORT_MONTHS_', wire.shortMonths),
+    endDate: wire.endDate || undefined,
+    excludeDates: wire.excludeDates,
   }
 }
 
@@ -670,6 +672,8 @@ export function scheduleFieldsOf(wire: MessageOutputs['Schedule']): ScheduleFiel
     dstGapPolicy: spec.dstGapPolicy,
     dstOverlapPolicy: spec.dstOverlapPolicy,
     shortMonths: spec.shortMonths,
+    endDate: spec.endDate,
+    excludeDates: spec.excludeDates,
     task: taskTemplateOf(wire.taskTemplate ?? unset('TaskTemplate')),
     overlap: optionalName('OVERLAP_POLICY_', wire.overlapPolicy) ?? 'SKIP',
     maxConcurrentRuns: wire.maxConcurrentRuns,

@@ -261,6 +261,11 @@ export function jitterToWire(input: JitterInput, at: string): MessageInputs['Jit
   }
 }
 
+export const jitterPaths: Paths<JitterInput> = {
+  maxMs: 'max',
+  mode: 'mode',
+}
+
 export function callbackToWire(input: CallbackInput): MessageInputs['Callback'] {
   return {
     events: wireEnums('CALLBACK_EVENT_', input.events),
@@ -275,6 +280,11 @@ export function fairnessToWire(input: FairnessInput): MessageInputs['Fairness'] 
     key: input.key ?? '',
     weight: input.weight ?? 0,
   }
+}
+
+export const fairnessPaths: Paths<FairnessInput> = {
+  key: 'key',
+  weight: 'weight',
 }
 
 export function traceContextToWire(input: TraceContextInput): MessageInputs['TraceContext'] {
@@ -367,6 +377,8 @@ export function scheduleSpecToWire(input: ScheduleTimes): MessageInputs['Schedul
     dstGapPolicy: wireEnum('DST_GAP_POLICY_', input.dstGapPolicy),
     dstOverlapPolicy: wireEnum('DST_OVERLAP_POLICY_', input.dstOverlapPolicy),
     shortMonths: wireEnum('SHORT_MONTHS_', input.shortMonths),
+    endDate: input.endDate ?? '',
+    excludeDates: [...(input.excludeDates ?? [])],
   }
 }
 
@@ -523,6 +535,8 @@ export const scheduleFieldsPaths: Paths<ScheduleSettings> = {
   retentionMs: 'retention.max_age',
   callbacks: 'callbacks',
   shortMonths: 'spec.short_months',
+  endDate: 'spec.end_date',
+  excludeDates: 'spec.exclude_dates',
   retentionMaxCount: 'retention.max_count',
   retentionMsByState: 'retention.by_state',
 }
@@ -533,6 +547,12 @@ export function rateLimitToWire(input: Limit): MessageInputs['RateLimit'] {
     maxBurstSize: input.burst ?? 0,
     maxConcurrentDispatches: input.concurrency ?? 0,
   }
+}
+
+export const rateLimitPaths: Paths<Limit> = {
+  perSecond: 'max_dispatches_per_second',
+  burst: 'max_burst_size',
+  concurrency: 'max_concurrent_dispatches',
 }
 
 export function retentionPolicyToWire(
@@ -546,6 +566,12 @@ export function retentionPolicyToWire(
   }
 }
 
+export const retentionPolicyPaths: Paths<Retention> = {
+  maxAgeMs: 'max_age',
+  maxCount: 'max_count',
+  maxAgeMsByState: 'by_state',
+}
+
 export function deadLetterPolicyToWire(
   input: DeadLetterSettings,
   at: string,
@@ -556,6 +582,13 @@ export function deadLetterPolicyToWire(
     onFull: wireEnum('DEAD_LETTER_OVERFLOW_', input.onFull),
     disabled: input.disabled ?? false,
   }
+}
+
+export const deadLetterPolicyPaths: Paths<DeadLetterSettings> = {
+  retentionMs: 'retention',
+  maxCount: 'max_count',
+  onFull: 'on_full',
+  disabled: 'disabled',
 }
 
 export function queueToWire(input: Partial<QueueInput>): MessageInputs['Queue'] {
@@ -674,6 +707,16 @@ export function namespaceQuotasToWire(input: Quotas): MessageInputs['NamespaceQu
     maxConcurrentDispatches: input.maxConcurrentDispatches ?? 0,
     maxPayloadBytes: input.maxPayloadBytes ?? 0,
   }
+}
+
+export const namespaceQuotasPaths: Paths<Quotas> = {
+  maxLiveTasks: 'max_live_tasks',
+  maxSchedules: 'max_schedules',
+  maxQueues: 'max_queues',
+  maxWritesPerSecond: 'max_writes_per_second',
+  maxDispatchesPerSecond: 'max_dispatches_per_second',
+  maxConcurrentDispatches: 'max_concurrent_dispatches',
+  maxPayloadBytes: 'max_payload_bytes',
 }
 
 export function namespaceToWire(input: Partial<NamespaceInput>): MessageInputs['Namespace'] {
@@ -827,6 +870,11 @@ export function failingReceiversConditionToWire(
   }
 }
 
+export const failingReceiversConditionPaths: Paths<FailingReceiversConditionInput> = {
+  minFailures: 'min_failures',
+  minPercent: 'min_percent',
+}
+
 export function lateTasksConditionToWire(
   input: LateTasksConditionInput,
   at: string,
@@ -875,6 +923,11 @@ export function problemsConditionToWire(
     minSeverity: wireEnum('ALERT_SEVERITY_', input.minSeverity),
     scope: wireEnum('PROBLEM_SCOPE_', input.scope),
   }
+}
+
+export const problemsConditionPaths: Paths<ProblemsConditionInput> = {
+  minSeverity: 'min_severity',
+  scope: 'scope',
 }
 
 export function notificationRuleToWire(

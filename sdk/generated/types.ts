@@ -468,7 +468,7 @@ export interface ScheduleTimes {
   readonly calendars?: readonly CalendarUse[]
   /** The earliest possible time. The default is the time of creation. */
   readonly startTime?: TimeInput
-  /** Last possible time, included. Unset means no end. */
+  /** Last possible time, included. Without it and `endDate`, there is no end. */
   readonly endTime?: TimeInput
   /**
    * The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
@@ -490,6 +490,16 @@ export interface ScheduleTimes {
    * default is SKIP, with a warning.
    */
   readonly shortMonths?: ShortMonths
+  /**
+   * The last day, written as `YYYY-MM-DD`, instead of `endTime`. That whole day in `timeZone` is
+   * included. The two fields are one setting, so an update of either replaces the other.
+   */
+  readonly endDate?: string
+  /**
+   * Whole days in `timeZone` to exclude, written as `YYYY-MM-DD`. They act like the days of an
+   * excluding calendar. At most 1000.
+   */
+  readonly excludeDates?: readonly string[]
 }
 
 /** The definition of the tasks that a schedule creates. Its fields mean the same as in Task. */
@@ -2394,7 +2404,7 @@ export interface ScheduleSpec {
   readonly calendars: readonly CalendarOfSchedule[]
   /** The earliest possible time. The default is the time of creation. */
   readonly startTime: Date | undefined
-  /** Last possible time, included. Unset means no end. */
+  /** Last possible time, included. Without it and `endDate`, there is no end. */
   readonly endTime: Date | undefined
   /**
    * The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
@@ -2416,6 +2426,16 @@ export interface ScheduleSpec {
    * default is SKIP, with a warning.
    */
   readonly shortMonths: ShortMonths | undefined
+  /**
+   * The last day, written as `YYYY-MM-DD`, instead of `endTime`. That whole day in `timeZone` is
+   * included. The two fields are one setting, so an update of either replaces the other.
+   */
+  readonly endDate?: string | undefined
+  /**
+   * Whole days in `timeZone` to exclude, written as `YYYY-MM-DD`. They act like the days of an
+   * excluding calendar. At most 1000.
+   */
+  readonly excludeDates?: readonly string[]
 }
 
 /** The definition of the tasks that a schedule creates. Its fields mean the same as in Task. */

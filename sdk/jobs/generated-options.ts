@@ -237,7 +237,7 @@ export interface ScheduleOptions {
   readonly calendars?: JobStyle<ScheduleSettings['calendars']> | undefined
   /** The earliest possible time. The default is the time of creation. */
   readonly startTime?: ScheduleSettings['startTime'] | undefined
-  /** Last possible time, included. Unset means no end. */
+  /** The last possible time, included. By default there is no end. */
   readonly endTime?: ScheduleSettings['endTime'] | undefined
   /**
    * The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The

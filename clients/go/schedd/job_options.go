@@ -117,7 +117,7 @@ type When struct {
 	Calendars *[]CalendarUse
 	// The earliest possible time. The default is the time of creation.
 	StartTime time.Time
-	// Last possible time, included. Unset means no end.
+	// The last possible time, included. By default there is no end.
 	EndTime time.Time
 	// The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
 	// default is `UTC`. An unknown name is refused.

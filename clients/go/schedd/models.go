@@ -1067,7 +1067,7 @@ type ScheduleSpec struct {
 	Calendars []CalendarUse
 	// The earliest possible time. The default is the time of creation.
 	StartTime time.Time
-	// Last possible time, included. Unset means no end.
+	// Last possible time, included. Without it and EndDate, there is no end.
 	EndTime time.Time
 	// The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
 	// default is `UTC`. An unknown name is refused.
@@ -1081,6 +1081,12 @@ type ScheduleSpec struct {
 	// What happens to a day in Cron or RRules that some months lack, such as the 31st. The default
 	// is SKIP, with a warning.
 	ShortMonths ShortMonths
+	// The last day, written as `YYYY-MM-DD`, instead of EndTime. That whole day in TimeZone is
+	// included. The two fields are one setting, so an update of either replaces the other.
+	EndDate string
+	// Whole days in TimeZone to exclude, written as `YYYY-MM-DD`. They act like the days of an
+	// excluding calendar. At most 1000.
+	ExcludeDates []string
 }
 
 // Interval is a fixed interval. An interval of whole days keeps the local time of its first run

@@ -16,6 +16,7 @@ const newerFields: ReadonlyMap<string, readonly string[]> = new Map([
   ['inFlightAttempt', ['earlierTarget']],
   ['overrides', ['newIdempotencyKey', 'attemptTimeout', 'retryPolicy']],
   ['callbacks', ['queue']],
+  ['spec', ['endDate', 'excludeDates']],
   ['stats', ['lastSuccess', 'lastFailure', 'recoveredCount', 'expiredCount']],
 ])
 
@@ -27,9 +28,10 @@ function dropUnsetNewerFields(holder: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
   if (Array.isArray(value)) return value.map((item) => dropUnsetNewerFields(holder, item))
   const newer = newerFields.get(holder) ?? []
-  // A 64-bit integer is decoded as a string.
-  const kept = Object.entries(value).filter(
-    ([name, field]) => !newer.includes(name) || (Boolean(field) && field !== '0'),
-  )
+  const kept = Object.entries(value).filter(([name, field]) => !newer.includes(name) || isSet(field))
   return Object.fromEntries(kept.map(([name, field]) => [name, dropUnsetNewerFields(name, field)]))
 }
+
+/** A 64-bit integer is decoded as a string, so its zero is truthy. */
+const isSet = (field: unknown): boolean =>
+  Array.isArray(field) ? field.length > 0 : Boolean(field) && field !== '0'

@@ -294,7 +294,7 @@ function explainFromSpec(
 ): Explanation {
   const { spec } = stored.message
   const startMs = timestampMs(spec?.startTime) ?? 0
-  const endMs = timestampMs(spec?.endTime) ?? Infinity
+  const { endMs } = evaluator
   if (atMs < startMs) return buildExplanation('BEFORE_START', 'the schedule starts later', startMs)
   if (atMs > endMs)
     return buildExplanation('AFTER_END', 'the schedule ends before that time', endMs)

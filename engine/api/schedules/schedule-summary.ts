@@ -39,8 +39,9 @@ function isUtc({ timeZone }: Spec): boolean {
  * Returns whether the time zone affects the spec. It does not affect fixed intervals or single
  * times, so mentioning it for those would mislead.
  */
-function dependsOnZone({ cron, rrules, excludeCron, calendars }: Spec): boolean {
-  return cron.length + rrules.length + excludeCron.length + calendars.length > 0
+function dependsOnZone(spec: Spec): boolean {
+  const { cron, rrules, excludeCron, excludeDates, calendars, endDate } = spec
+  return [cron, rrules, excludeCron, excludeDates, calendars, endDate].some(({ length }) => length > 0)
 }
 
 type Interval = Spec['intervals'][number]
@@ -61,14 +62,20 @@ function classifyDayCounting(
 
 const dayWord = { PLAIN: '', LOCAL: ' at the same local time', ELAPSED: ' of 24 hours' } as const
 
+const datesNamedMax = 3
+
 function describeRestrictions(key: string, spec: Spec): string[] {
-  const { excludeCron, excludeTimes, calendars, startTime, endTime } = spec
+  const { excludeCron, excludeTimes, excludeDates, calendars, startTime, endTime } = spec
   const clauses = excludeCron.map((text) => `but not ${describeCronExpression(text, key)}`)
   if (spec.shortMonths === 'SHORT_MONTHS_LAST_DAY') {
     clauses.unshift('in shorter months on the last day')
   }
   if (excludeTimes.length > 0)
     clauses.push(`but not at ${describeSingleTimes(excludeTimes.length)}`)
+  if (excludeDates.length > 0) {
+    const { length } = excludeDates
+    clauses.push(`but not on ${length > datesNamedMax ? `${length} days` : excludeDates.join(', ')}`)
+  }
   for (const { calendarId, mode } of calendars) {
     if (mode === 'CALENDAR_MODE_ONLY') clauses.push(`only on days of calendar ${calendarId}`)
     else if (mode === 'CALENDAR_MODE_NEXT_DAY') {
@@ -81,6 +88,7 @@ function describeRestrictions(key: string, spec: Spec): string[] {
   const endMs = timestampMs(endTime)
   if (startMs !== undefined) clauses.push(`from ${iso(startMs)}`)
   if (endMs !== undefined) clauses.push(`until ${iso(endMs)}`)
+  if (spec.endDate !== '') clauses.push(`until the end of ${spec.endDate}`)
   return clauses
 }
 

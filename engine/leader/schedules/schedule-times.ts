@@ -143,10 +143,11 @@ export class ScheduleCache {
  */
 function estimateBytes({ message: { spec } }: StoredSchedule): number {
   if (spec === null) return 0
-  const { cron, rrules, intervals, times, excludeCron, excludeTimes } = spec
+  const { cron, rrules, intervals, times, excludeCron, excludeTimes, excludeDates } = spec
   const ruleCount = cron.length + rrules.length + intervals.length
   const setCount = excludeCron.length === 0 ? 0 : excludeCron.length + 2 * ruleCount
-  return 1_000 + 2_000 * ruleCount + 11_000 * setCount + 40 * (times.length + excludeTimes.length)
+  const singleCount = times.length + excludeTimes.length + excludeDates.length
+  return 1_000 + 2_000 * ruleCount + 11_000 * setCount + 40 * singleCount
 }
 
 /** Decodes the full definition only on demand, since planning the next run needs just the times. */

@@ -140,6 +140,8 @@ export function toPlainSpec(
     }),
     startMs: timestampMs(spec.startTime),
     endMs: timestampMs(spec.endTime),
+    endDate: spec.endDate || undefined,
+    excludeDates: spec.excludeDates,
     timeZone: spec.timeZone || 'UTC',
     gap: spec.dstGapPolicy === 'DST_GAP_POLICY_SKIP' ? 'SKIP' : 'SHIFT_FORWARD',
     overlap: overlaps[spec.dstOverlapPolicy],

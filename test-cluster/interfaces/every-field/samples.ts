@@ -54,6 +54,8 @@ const valid: Readonly<Record<string, Json | null>> = {
   'ScheduleSpec.rrules': 'FREQ=MONTHLY;BYDAY=-1FR',
   'ScheduleSpec.startTime': inMonths(2),
   'ScheduleSpec.endTime': inMonths(30),
+  'ScheduleSpec.endDate': inMonths(30).slice(0, 10),
+  'ScheduleSpec.excludeDates': inMonths(5).slice(0, 10),
   'ScheduleSpec.timeZone': 'Asia/Tokyo',
   'IntervalSpec.every': '18000s',
   'IntervalSpec.anchor': 'INTERVAL_ANCHOR_START',
@@ -72,6 +74,7 @@ const exclusive: Readonly<Record<string, readonly (readonly string[])[][]>> = {
       ['dedupe', 'orderingKey'],
     ],
   ],
+  ScheduleSpec: [[['endTime'], ['endDate']]],
   WebhookTarget: [[['signingSecret'], ['unsigned']]],
   RetryPolicy: [[['waits'], ['minBackoff', 'maxBackoff', 'backoffMultiplier']]],
 }

@@ -25,6 +25,7 @@ export const excuses: readonly (readonly [reason: string, names: readonly string
     ['Task.target', 'TaskTemplate.target', 'Callback.target', 'Callback.includePayload'],
   ],
   [inDays, ['ScheduleSpec.rrules', 'ScheduleSpec.calendars', 'ScheduleSpec.timeZone']],
+  [inDays, ['ScheduleSpec.endDate', 'ScheduleSpec.excludeDates']],
   [inDays, ['ScheduleSpec.dstGapPolicy', 'ScheduleSpec.dstOverlapPolicy']],
   ['It acts in months: engine/schedule/short-months.test.ts has it.', ['ScheduleSpec.shortMonths']],
   ['It needs a second queue: testkit/callback-queues.test.ts has it.', ['Callback.queue']],

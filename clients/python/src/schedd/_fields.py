@@ -2,7 +2,7 @@
 """The keyword arguments that define tasks, schedules and queues."""
 
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 from typing import TypedDict
 
 from schedd import models
@@ -150,14 +150,14 @@ class TimeFields(TypedDict, total=False):
     """Single times. At most 1000."""
     exclude_cron: Sequence[str]
     """Cron expressions for times to exclude. At most 16."""
-    exclude_times: Sequence[datetime]
-    """Single times to exclude. At most 1000."""
+    exclude_times: Sequence[datetime] | Sequence[datetime | date]
+    """Single times to exclude. A `date` means that whole day. At most 1000."""
     calendars: Sequence[models.CalendarUse]
     """Calendars of the namespace that exclude, select or move days. At most 16."""
     start_time: datetime | None
     """The earliest possible time. The default is the time of creation."""
-    end_time: datetime | None
-    """Last possible time, included. Unset means no end."""
+    end_time: datetime | date | None
+    """The last possible time, included. A `date` means that whole day in `time_zone`."""
     time_zone: str
     """The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
     default is `UTC`. An unknown name is refused."""
@@ -170,6 +170,12 @@ class TimeFields(TypedDict, total=False):
     short_months: models.ShortMonths
     """What happens to a day in `cron` or `rrule` that some months lack, such as the 31st. The
     default is SKIP, with a warning."""
+    end_date: str | date | None
+    """The last day, written as `YYYY-MM-DD`, instead of `end_time`. That whole day in `time_zone`
+    is included. The two fields are one setting, so an update of either replaces the other."""
+    exclude_dates: Sequence[str] | Sequence[str | date]
+    """Whole days in `time_zone` to exclude, written as `YYYY-MM-DD`. They act like the days of an
+    excluding calendar. At most 1000."""
 
 
 class ScheduleFields(TimeFields, total=False):

@@ -889,7 +889,7 @@ class ScheduleSpec:
     start_time: datetime | None = None
     """The earliest possible time. The default is the time of creation."""
     end_time: datetime | None = None
-    """Last possible time, included. Unset means no end."""
+    """Last possible time, included. Without it and `end_date`, there is no end."""
     time_zone: str = ""
     """The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
     default is `UTC`. An unknown name is refused."""
@@ -902,6 +902,12 @@ class ScheduleSpec:
     short_months: ShortMonths = "UNSPECIFIED"
     """What happens to a day in `cron` or `rrules` that some months lack, such as the 31st. The
     default is SKIP, with a warning."""
+    end_date: str = ""
+    """The last day, written as `YYYY-MM-DD`, instead of `end_time`. That whole day in `time_zone`
+    is included. The two fields are one setting, so an update of either replaces the other."""
+    exclude_dates: Sequence[str] = field(default_factory=list)
+    """Whole days in `time_zone` to exclude, written as `YYYY-MM-DD`. They act like the days of an
+    excluding calendar. At most 1000."""
 
 
 @dataclass(frozen=True)

@@ -2,7 +2,7 @@
 """The options of jobs that stand for fields of tasks and schedules."""
 
 from collections.abc import Callable, Mapping, Sequence
-from datetime import datetime
+from datetime import date, datetime
 from typing import Literal, TypedDict
 
 from schedd import models
@@ -86,8 +86,8 @@ class ScheduleOptions(TypedDict, total=False):
     """Calendars of the namespace that exclude, select or move days. At most 16."""
     start_time: datetime
     """The earliest possible time. The default is the time of creation."""
-    end_time: datetime
-    """Last possible time, included. Unset means no end."""
+    end_time: datetime | date
+    """The last possible time, included. By default there is no end."""
     time_zone: str
     """The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
     default is `UTC`. An unknown name is refused."""
