@@ -10,6 +10,7 @@ import { DueCounter } from '#engine/shard/query/due-counter'
 import { type FailureGroups, groupFailures } from '#engine/shard/query/failure-groups'
 import { type CountedJobs, countJobs } from '#engine/shard/query/job-counts'
 import { findNewest } from '#engine/shard/query/newest-tasks'
+import { NextRuns } from '#engine/shard/query/next-runs'
 import { readOccurrencePage } from '#engine/shard/query/occurrence-scan'
 import { ScheduleIndex } from '#engine/shard/query/schedule-index'
 import { countSchedules, scanSchedules } from '#engine/shard/query/schedule-scan'
@@ -91,6 +92,7 @@ export class ShardQueries {
   readonly #conditionReader: ConditionReader
   readonly #forecaster: ShardForecaster
   readonly #scheduleIndex: ScheduleIndex
+  readonly #nextRuns: NextRuns
   readonly #retainedScan: RetainedScan | undefined
 
   constructor(options: ShardQueriesOptions, gate: ReadGate, reasons: WaitSources) {
@@ -107,9 +109,13 @@ export class ShardQueries {
     this.#conditionReader = new ConditionReader(clock, this.#dueCounter)
     this.#forecaster = new ShardForecaster(options)
     this.#scheduleIndex = new ScheduleIndex(clock.forCallers ?? clock)
+    this.#nextRuns = new NextRuns(clock.forCallers ?? clock, replica.flusher)
     replica.listen({
       applied: (_entry, _summary, events) => this.#conditionReader.note(replica.machine, events),
-      flushed: (changes) => this.#scheduleIndex.applyFlushedChanges(changes),
+      flushed: (changes) => {
+        this.#scheduleIndex.applyFlushedChanges(changes)
+        this.#nextRuns.applyFlushedChanges(replica.machine, changes)
+      },
     })
   }
 
@@ -150,7 +156,10 @@ export class ShardQueries {
 
   async jobs(query: RequestOf<'jobs'>, timeoutMs: number): Promise<CountedJobs> {
     await this.#gate.prepareRead(query, timeoutMs)
-    return await countJobs(this.#source, query, () => this.#replica.waitUntilFlushed())
+    const counted = await countJobs(this.#source, query, () => this.#replica.waitUntilFlushed())
+    if (query.nextRunsOf === undefined) return counted
+    const nextRuns = await this.#nextRuns.find(this.#source, query.namespace, query.nextRunsOf)
+    return { ...counted, nextRuns }
   }
 
   async schedules(

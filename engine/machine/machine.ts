@@ -22,7 +22,7 @@ import type { OutcomeList, RememberedOutcomes } from './records/outcome-records.
 import type { ScheduleRecord } from './records/schedule-records.ts'
 import type { VisibleTaskState } from './records/states.ts'
 import type { TaskTransition } from './effects/transitions.ts'
-import type { DueRow, StoredTaskPart } from './records/rows.ts'
+import type { DueRow, StoredSchedulePart, StoredTaskPart } from './records/rows.ts'
 import type { Paging } from './store/paging-types.ts'
 
 export * from './records/rows.ts'
@@ -66,8 +66,8 @@ export interface Change<R, P, T extends string> {
 export type RecordChange =
   | Readonly<Change<TaskRecord, StoredTaskPart, 'task'>>
   | Readonly<Change<ReservationRecord, undefined, 'reservation'>>
-  | Readonly<Change<ScheduleRecord, undefined, 'schedule'>>
   | Readonly<Change<OutcomeList, undefined, 'outcomes'>>
+  | Readonly<Change<ScheduleRecord, StoredSchedulePart, 'schedule'>>
 
 export interface EntryPosition {
   readonly index: number

@@ -28,6 +28,7 @@ import type {
   RecordLoader,
   RecordReader,
   RevokedLease,
+  StoredSchedulePart,
   StoredTaskPart,
 } from './machine.ts'
 import { measureChanged, measureCreated, type Measurement } from './effects/measurements.ts'
@@ -78,7 +79,7 @@ export interface State extends OrderState {
   lostPeriod: ShardMeta['lostPeriod']
   readonly stateHash: StateHash
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
-  readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
+  readonly schedules: Overlay<ScheduleRecord, StoredSchedulePart, DueRow | undefined, 'schedule'>
   readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>
   readonly outcomeLists: OutcomeLists
   readonly counts: TaskCounts
@@ -153,11 +154,11 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
       },
       { recordsMax: bounds.cleanTasksMax, bytesMax },
     ),
-    schedules: new Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>(
+    schedules: new Overlay<ScheduleRecord, StoredSchedulePart, DueRow | undefined, 'schedule'>(
       {
         type: 'schedule',
         timerOf: tasks.timerOfSchedule,
-        partOf: () => undefined,
+        partOf: ({ template, paused, nextNominalMs }) => ({ template, paused, nextNominalMs }),
         bytesOf: estimateScheduleBytes,
         readStored: (key) => reader.readSchedule(key),
         keep: (schedule) => cacheIfActive(schedule, timers.boundMs),

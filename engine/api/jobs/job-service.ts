@@ -106,7 +106,7 @@ async function describeJobs(
   if (jobs.length === 0) return []
   const messages = jobs.map(({ message }) => message)
   const [counted, recent, workers] = await Promise.all([
-    countJobTasks(context, messages, call),
+    countJobTasks(context, messages, call, { withNextRuns: true }),
     countRecentEnds(context, messages),
     context.workers(),
   ])
@@ -114,9 +114,6 @@ async function describeJobs(
     const totals = counted[at] as JobTotals
     const { namespace, queue, jobId: handler } = message
     const schedule = await readSchedule(context, message, call)
-    const nextMs = schedule
-      ? nextRunMs(schedule, tryCompileTimes(context, schedule), context.clock.wallMs())
-      : 0
     return {
       ...message,
       updateTime: toTimestamp(record.updatedMs),
@@ -128,10 +125,28 @@ async function describeJobs(
         ...ratesToWire(recent[at] ?? [], schedule),
       },
       workerCount: workers.filter((one) => isServing(one, { namespace, queue, handler })).length,
-      nextRunTime: toTimestamp(nextMs),
+      nextRunTime: toTimestamp(chooseNextRunMs(context, schedule, totals.nextNominalMs)),
     }
   })
   return await Promise.all(described)
+}
+
+/**
+ * Returns when a job runs next, or 0. The shards know only nominal times, so the job's declared
+ * schedule, which has been read whole, speaks for its own time and adds its jitter.
+ */
+function chooseNextRunMs(
+  context: JobContext,
+  declared: ScheduleRecord | undefined,
+  firstNominalMs: number,
+): number {
+  const declaredMs = declared
+    ? nextRunMs(declared, tryCompileTimes(context, declared), context.clock.wallMs())
+    : 0
+  if (firstNominalMs === Infinity) return declaredMs
+  if (declaredMs === 0) return firstNominalMs
+  const isDeclaredFirst = firstNominalMs === declared?.nextNominalMs
+  return isDeclaredFirst ? declaredMs : Math.min(declaredMs, firstNominalMs)
 }
 
 async function readSchedule(

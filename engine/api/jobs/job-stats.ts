@@ -1,4 +1,4 @@
-// Adds up what the shards have counted of each job's tasks.
+// Adds up what the shards have counted of each job's tasks and schedules.
 
 import type { JobMessage } from '#engine/catalog/job-record'
 import type { JobCounts } from '#engine/shard/query/job-counts'
@@ -11,6 +11,8 @@ const scanPerShardMin = 250
 
 export interface JobTotals extends Omit<JobCounts, 'handler' | 'queue'> {
   readonly lowerBound: boolean
+  /** The earliest next time of the job's schedules, or Infinity if none was found or wanted. */
+  readonly nextNominalMs: number
 }
 
 const summed = ['waiting', 'running', 'failed'] as const
@@ -20,6 +22,7 @@ export async function countJobTasks(
   context: ServiceContext,
   jobs: readonly JobMessage[],
   call: CallContext,
+  { withNextRuns = false }: { readonly withNextRuns?: boolean } = {},
 ): Promise<JobTotals[]> {
   const namespace = jobs[0]?.namespace
   if (namespace === undefined) return []
@@ -28,6 +31,7 @@ export async function countJobTasks(
     queues: [...new Set(jobs.map(({ queue }) => queue))],
     scanMax: Math.max(scanPerShardMin, Math.ceil(scanMax / context.shardCount())),
     stale: false,
+    ...(withNextRuns && { nextRunsOf: [...new Set(jobs.map(({ jobId }) => jobId))] }),
   }
   const answers = await onEveryShard(context, call, (shard, deadlineMs) =>
     context.router.call(shard, 'jobs', query, deadlineMs),
@@ -37,6 +41,10 @@ export async function countJobTasks(
     answers.flatMap((answer) => answer.jobs),
     ({ handler }) => handler,
   )
+  const nextRuns = Map.groupBy(
+    answers.flatMap((answer) => answer.nextRuns ?? []),
+    ({ handler }) => handler,
+  )
   return jobs.map((job) => {
     const totals = { waiting: 0, running: 0, failed: 0, lowerBound: cutQueues.has(job.queue) }
     const foreign = findForeignQueues(context, job)
@@ -44,7 +52,8 @@ export async function countJobTasks(
       if (foreign.includes(part.queue)) continue
       for (const field of summed) totals[field] += part[field]
     }
-    return totals
+    const own = nextRuns.get(job.jobId)?.filter(({ queue }) => !foreign.includes(queue)) ?? []
+    return { ...totals, nextNominalMs: Math.min(...own.map(({ nominalMs }) => nominalMs)) }
   })
 }
 

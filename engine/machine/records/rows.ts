@@ -1,6 +1,7 @@
 // The rows of the indexes that are derived from a shard's records: timers and dead letters.
 
 import type { TaskRecord } from './records.ts'
+import type { ScheduleRecord } from './schedule-records.ts'
 
 /**
  * FIRE and SCHEDULE timers show the leader what is due, and `apply` acts on the others. The
@@ -57,6 +58,11 @@ export interface Turn {
 /** The fields of a stored task that the secondary indexes on disk depend on. */
 export type StoredTaskPart = Readonly<
   Pick<TaskRecord, 'number' | 'state' | 'endedAtMs' | 'definition' | 'extra'>
+>
+
+/** The fields of a stored schedule by which its job's next run is found. */
+export type StoredSchedulePart = Readonly<
+  Pick<ScheduleRecord, 'template' | 'paused' | 'nextNominalMs'>
 >
 
 /** One row of the index of dead letters: a FAILED task has exactly one. */

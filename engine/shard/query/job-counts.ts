@@ -6,6 +6,7 @@ import { countedStates, keyPrefix, noSession, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
 import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
+import type { NextRun } from './next-runs.ts'
 import type { TaskSource } from './task-scan.ts'
 import { type IndexEntry, numberCeiling, readEntriesBefore } from './term-entries.ts'
 import { ReadBudget } from '../read-budget.ts'
@@ -25,6 +26,8 @@ export interface JobCountQuery {
   readonly queues: readonly string[]
   /** The maximum number of entries to read from each index. */
   readonly scanMax: number
+  /** The handlers whose next runs are wanted too. */
+  readonly nextRunsOf?: readonly string[]
 }
 
 export interface JobCounts {
@@ -39,6 +42,8 @@ export interface CountedJobs {
   readonly jobs: readonly JobCounts[]
   /** The queues with unfinished or failed tasks that the pass has not seen. */
   readonly cutQueues: readonly string[]
+  /** It is absent unless it was asked for, and in the answer of a leader that runs 0.12.0. */
+  readonly nextRuns?: readonly NextRun[]
 }
 
 const columns: Readonly<Record<string, 'waiting' | 'running' | 'failed'>> = {

@@ -113,11 +113,12 @@ function renderFigures(route: Route, job: Job): ComponentChildren {
     return tile(href, one.name, formatJobCount(job, one), stats?.[one.field] && one.tone)
   })
   const sample = stats?.recentCount ? `of the last ${plural(stats.recentCount, 'task')}` : ''
+  const declared = id ? linkTo(route, { page: 'schedules', id }) : ''
   return tiles(
     ...counts,
     tile('', 'Failure rate', formatFailureRate(job), '', sample),
     tile('', 'Mean duration', formatDuration(job), '', sample),
-    id && tile(linkTo(route, { page: 'schedules', id }), 'Next run', relativeTime(nextRunTime)),
+    (id || nextRunTime) && tile(declared, 'Next run', relativeTime(nextRunTime)),
   )
 }
 
