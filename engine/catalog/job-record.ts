@@ -16,6 +16,8 @@ export interface StoredJob {
 
 /** The label that names the application which owns a queue or a schedule, or runs a worker. */
 export const applicationLabel = 'schedd/application'
+/** The label that holds a hash of the declaration from which the resource was last written. */
+export const declaredLabel = 'schedd/declared'
 
 export const jobCodec = apiCodec('DeclaredJob')
 

@@ -516,6 +516,11 @@ export interface DefineSchedule extends ConditionalWrite {
   readonly lastOccurrence?: LastOccurrence | undefined
   /** See `ScheduleStep.zoneOffsets`. */
   readonly zoneOffsets?: readonly ZoneOffsets[] | undefined
+  /**
+   * The number that the schedule must have. Its version is not enough, because a schedule that is
+   * deleted and created again starts at version 1.
+   */
+  readonly expectedNumber?: number | undefined
 }
 
 export interface PauseSchedule extends ConditionalWrite {
@@ -560,6 +565,8 @@ export interface TriggerSchedule extends ConditionalWrite {
 export interface RemoveSchedule extends Removal {
   readonly type: 'RemoveSchedule'
   readonly cancelsRuns: boolean
+  /** See `DefineSchedule.expectedNumber`. */
+  readonly expectedNumber?: number | undefined
 }
 
 /** The coordinator of a namespace's limits stores its slow token buckets (LIMIT-22). */
@@ -728,6 +735,8 @@ export type Outcome =
       readonly inFlightTask?: string
       /** The key of a run whose content DefineSchedule has left in doubt (CONTENT-1). */
       readonly doubtfulTask?: string
+      /** The key of a run to which DefineSchedule could not give the new payload. */
+      readonly outdatedTask?: string
       /** The key of the task that holds the dedupe key, if it is returned instead of a new task. */
       readonly existingTask?: string
       readonly signal?: 'DELIVERED' | 'REPEATED' | 'TOO_LATE'

@@ -6,7 +6,7 @@
 // call finds what is left.
 
 import { listDeclarations } from '#engine/catalog/declaration-record'
-import { applicationLabel, type JobMessage } from '#engine/catalog/job-record'
+import { applicationLabel, declaredLabel, type JobMessage } from '#engine/catalog/job-record'
 import { buildRemovals } from '#engine/catalog/resource-table'
 import { addNamespaceOption, defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -22,12 +22,7 @@ import { toRichStatus } from '../request/status.ts'
 import { checkNamespace } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { busyError } from '../service/errors.ts'
-import {
-  checkDeclaredName,
-  declaredLabel,
-  type Existing,
-  listExistingResources,
-} from './application-service.ts'
+import { checkDeclaredName, type Existing, listExistingResources } from './application-service.ts'
 import { ApplicationUsers } from './application-users.ts'
 import type { ConfigApply } from './config-apply.ts'
 import { describeDeletion } from './config-service.ts'

@@ -12,7 +12,7 @@ import {
   revisionLabel,
   rolloutMsMax,
 } from '#engine/catalog/declaration-record'
-import { applicationLabel, type JobMessage } from '#engine/catalog/job-record'
+import { applicationLabel, declaredLabel, type JobMessage } from '#engine/catalog/job-record'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
@@ -69,8 +69,6 @@ type Change = MessageOutputs['ResourceChange']
 type Context = QueueContext & StaleScheduleContext & { readonly applier: ConfigApply }
 type Declaring = DeclaringIn<Context>
 
-/** The label that holds a hash of the declaration from which the resource was last written. */
-export const declaredLabel = 'schedd/declared'
 /** The value of `declaredLabel` for a queue that was declared with only an id and no settings. */
 const idOnlyMarker = 'id'
 /** Its value for a queue that a producer has created, and that no declaration has written yet. */

@@ -8,7 +8,7 @@ import { hashContent } from '#engine/kernel/hash'
 
 /** The fields that 0.8.0 lacked, by the name of the field that holds their message. */
 const newerFields: ReadonlyMap<string, readonly string[]> = new Map([
-  ['request', ['newIdempotencyKey']],
+  ['request', ['newIdempotencyKey', 'jobId', 'jobQueue']],
   [
     'task',
     ['renewedIdempotencyKey', 'contentInDoubt', 'snoozed', 'steps', 'remembered', 'pauseReason'],
@@ -28,7 +28,9 @@ function dropUnsetNewerFields(holder: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
   if (Array.isArray(value)) return value.map((item) => dropUnsetNewerFields(holder, item))
   const newer = newerFields.get(holder) ?? []
-  const kept = Object.entries(value).filter(([name, field]) => !newer.includes(name) || isSet(field))
+  const kept = Object.entries(value).filter(
+    ([name, field]) => !newer.includes(name) || isSet(field),
+  )
   return Object.fromEntries(kept.map(([name, field]) => [name, dropUnsetNewerFields(name, field)]))
 }
 

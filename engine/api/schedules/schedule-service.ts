@@ -2,12 +2,16 @@
 
 import { afterWrite } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import type { Command } from '#machine'
+import type { Output } from '#engine/kernel/wire-types'
+import type { Command, ScheduleRecord } from '#machine'
 import { apiLimits } from '#proto'
+import type { CallContext } from '../request/context.ts'
+import type { RequestOf } from '../request/methods.ts'
 import { deadlineOf, buildCommandGuards, isRefused } from '../request/shard-calls.ts'
 import {
   requireAccepted,
   locateSchedule,
+  type ScheduleContext,
   type ScheduleMethods,
   tryReadSchedule,
   writeSchedule,
@@ -15,36 +19,66 @@ import {
 import { unnamedMemoryMs } from '../tasks/task-actions.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 import { createSchedule } from './schedule-creation.ts'
+import { assertNoOtherOwner } from './schedule-owner.ts'
 import { readInFlightAttempt, updateSchedule } from './schedule-update.ts'
 
+type Remove = Extract<Command, { type: 'RemoveSchedule' }>
+
+/** The maximum number of attempts at a job's deletion that races with other writes. */
+const deleteTriesMax = 30
 /** How long a shard recognises a repeated deletion. */
 const deletionMemoryMs = 3_600_000
 
 export const scheduleWriteMethods: ScheduleMethods = {
   CreateSchedule: createSchedule,
   UpdateSchedule: updateSchedule,
+  DeleteSchedule: deleteSchedule,
+}
 
-  async DeleteSchedule(context, request, call) {
-    const v = new Violations()
-    const name = locateSchedule(context, v, request)
-    const command: Command = {
-      type: 'RemoveSchedule',
-      key: name.key,
-      ...buildCommandGuards(context, v, 'deleteSchedule', request),
-      cancelsRuns: request.cancelTasks,
-      memoryMs: request.requestId === '' ? unnamedMemoryMs : deletionMemoryMs,
-      creationMemoryMs: apiLimits.creationMemoryMs,
-    }
-    v.check()
-    const before = request.cancelTasks ? await tryReadSchedule(context, name, call) : undefined
-    const written = await writeSchedule(context, name, command, call)
+async function deleteSchedule(
+  context: ScheduleContext,
+  { jobId, jobQueue, ...request }: RequestOf<'DeleteSchedule'>,
+  call: CallContext,
+): Promise<Output<'DeleteScheduleResponse'>> {
+  const v = new Violations()
+  const name = locateSchedule(context, v, request)
+  const command: Remove = {
+    type: 'RemoveSchedule',
+    key: name.key,
+    // The hash leaves out the job, so that a node of 0.12.0 recognises a retry.
+    ...buildCommandGuards(context, v, 'deleteSchedule', request),
+    cancelsRuns: request.cancelTasks,
+    memoryMs: request.requestId === '' ? unnamedMemoryMs : deletionMemoryMs,
+    creationMemoryMs: apiLimits.creationMemoryMs,
+  }
+  if (jobId === '' && jobQueue !== '') v.add('job_queue', 'is only for a call that has a job_id')
+  v.check()
+  const needsRead = request.cancelTasks || jobId !== ''
+  for (let tries = 1; ; tries += 1) {
+    const before = needsRead ? (await tryReadSchedule(context, name, call))?.schedule : undefined
+    if (jobId !== '' && before !== undefined)
+      await assertNoOtherOwner(context, before, { handler: jobId, queue: jobQueue }, call)
+    const sent = jobId === '' ? command : restrictTo(before, command)
+    const written = await writeSchedule(context, name, sent, call)
+    const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && request.etag === ''
+    if (lostRace && tries < deleteTriesMax) continue
     const isMissing = isRefused(written.outcome, 'SCHEDULE_NOT_FOUND')
     if (isMissing && request.allowMissing) return { cancelledCount: 0, inFlightAttempt: null }
     let cancelledCount = requireAccepted(written).changedCount ?? 0
-    if (before !== undefined) {
+    if (request.cancelTasks && before !== undefined) {
       const deadlineMs = deadlineOf(context, call)
-      cancelledCount += await afterWrite(cancelUnlistedRuns(context, before.schedule, deadlineMs))
+      cancelledCount += await afterWrite(cancelUnlistedRuns(context, before, deadlineMs))
     }
     return { cancelledCount, inFlightAttempt: await readInFlightAttempt(context, written, call) }
-  },
+  }
+}
+
+/**
+ * Makes the command delete only the schedule whose owner was checked (JOB-8). If there was none, it
+ * deletes nothing. It is still sent, because it may repeat a deletion whose answer the shard knows.
+ */
+function restrictTo(checked: ScheduleRecord | undefined, command: Remove): Remove {
+  if (checked === undefined) return { ...command, expectedVersion: Number.MAX_SAFE_INTEGER }
+  const expectedVersion = command.expectedVersion || checked.version
+  return { ...command, expectedVersion, expectedNumber: checked.number }
 }

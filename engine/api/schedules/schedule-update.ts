@@ -34,7 +34,8 @@ import {
 } from './schedule-calls.ts'
 import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
 import { toSubmittedSchedule, runsLeft } from './schedule-output.ts'
-import { warnOfOldTarget, warnOfReplacedJob, warnOfSkippedPause } from './schedule-warnings.ts'
+import { assertMayReplace } from './schedule-owner.ts'
+import { warnOfOldTarget, warnOfSkippedPause } from './schedule-warnings.ts'
 import { planContinuation } from './time-change.ts'
 import { type Created, createSchedule } from './schedule-creation.ts'
 import {
@@ -130,10 +131,10 @@ async function tryUpdate(
   v.check()
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)
+  await assertMayReplace(context, schedule, checked.template, call)
   const ofRuns = update.updatePendingTasks
     ? []
     : warnOfOldTarget(schedule, checked.template, subject.nowMs)
-  const ofJob = warnOfReplacedJob(context.view, schedule, checked.template)
   const nowMs = context.clock.wallMs()
   const isSameSpec = hasSameTimes(schedule, checked)
   // Ignore COMPLETED when only validating. ApplyResources validates every schedule with that state,
@@ -165,7 +166,6 @@ async function tryUpdate(
     ...collectWarnings(key, checked, subject.nowMs),
     ...warnOfCalendars(context, read.namespace, checked.times),
     ...ofRuns,
-    ...ofJob,
     ...continuation.warnings,
     ...(usesUpRuns ? [] : warnOfSkippedPause(schedule, step)),
   ]
@@ -201,6 +201,7 @@ async function tryUpdate(
   const command: Define = {
     ...buildDefineCommand(key, checked, first ?? never),
     expectedVersion: etag ?? schedule.version,
+    expectedNumber: schedule.number,
     settledMs: open?.settledMs ?? settledMs,
     pause: undefined,
     step: excluded?.step ?? step,

@@ -1,7 +1,6 @@
 // Builds the warnings that are returned when a schedule is created, updated or explained.
 
 import { isDeepStrictEqual } from 'node:util'
-import type { ResourceView } from '#engine/catalog/resource-view'
 import {
   findShortMonthGaps,
   type SpecViolation,
@@ -12,8 +11,6 @@ import type { StoredSchedule } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import {
   listWaitingForJitter,
-  idOf,
-  namespaceOf,
   type ScheduleRecord,
   type ScheduleStep,
   type TaskDefinition,
@@ -87,24 +84,6 @@ export function warnOfOldTarget(
     `has another target or queue, but its unfinished runs (${count}) keep the old one and may ` +
     'hold up later runs; update_pending_tasks (--pending-tasks) changes them too'
   return [{ code: 'RUNS_KEEP_TARGET', field: 'schedule.task_template', message }]
-}
-
-/**
- * Warns that one job has taken over the schedule of another. All jobs share the ids of schedules,
- * so that happens when two of them use a customer's id.
- */
-export function warnOfReplacedJob(
-  view: ResourceView,
-  { key, template }: ScheduleRecord,
-  replacement: TaskDefinition,
-): Warning[] {
-  const [before, after] = [template.extra?.handler ?? '', replacement.extra?.handler ?? '']
-  const isJob = (name: string): boolean => view.jobsNamed(namespaceOf(key), name).length > 0
-  if (before === after || !isJob(before) || !isJob(after)) return []
-  const message =
-    `${idOf(key)} was a schedule of the job ${before}, and now runs ${after} instead; jobs share ` +
-    'the ids of schedules, so put the name of the job into the id if you want both'
-  return [{ code: 'SCHEDULE_CHANGED_JOB', field: 'schedule.schedule_id', message }]
 }
 
 /**

@@ -41,14 +41,13 @@ import {
 } from './jittered-runs.ts'
 import { appendPauseSpan } from './past-pauses.ts'
 import { forgetOutcomes } from './remembered-outcomes.ts'
-import { buildRunDefinition } from './run-age.ts'
+import { hasReplacedPayload, planRunUpdate } from './run-updates.ts'
 import { occurrenceKey } from './occurrence-name.ts'
-import type { ReservationRecord, TaskRecord } from '../records/records.ts'
+import type { ReservationRecord, TaskDefinition, TaskRecord } from '../records/records.ts'
 import { updateScheduleLife, startRedrivenRun } from './run-slots.ts'
 import {
   freshLife,
   hasReachedRunsMax,
-  isOwn,
   lifeOf,
   type ScheduleLife,
   type ScheduleRecord,
@@ -212,7 +211,7 @@ export function defineSchedule(state: State, command: DefineSchedule): Outcome {
   const { key, expectedVersion } = command
   const existing = state.schedules.read(key)
   if (existing === undefined) return expectedVersion === 0 ? create(state, command) : notFound
-  const refused = checkWritePreconditions(existing, command)
+  const refused = checkWritePreconditions(existing, command) ?? refuseIfRecreated(existing, command)
   if (refused !== undefined) return refused
   if (expectedVersion !== 0) return redefine(state, existing, command)
   return { ok: false, code: 'SCHEDULE_EXISTS', version: existing.version }
@@ -286,7 +285,7 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
   if (hasReachedRunsMax(lifeOf(schedule)) && isRuleActive(state, 'loweredMaximumEndsBuffer')) {
     markExhausted(state, schedule)
   }
-  const changed = command.updatesRuns ? updateRuns(state, schedule) : noRuns
+  const changed = command.updatesRuns ? updateRuns(state, schedule, oldTemplate) : noRuns
   updateJitteredRuns(state, schedule, oldTemplate, command.updatesRuns)
   // The update's step may have started an occurrence from just before the pause.
   if (schedule.paused) withdrawJitteredRuns(state, schedule)
@@ -303,23 +302,26 @@ interface Changed {
   readonly inFlightAttempt?: number
   readonly inFlightTask?: string
   readonly doubtfulTask?: string
+  readonly outdatedTask?: string
 }
 
 /**
- * Gives the new template to unfinished scheduled and catch-up runs. An attempt in flight keeps the
- * old template, and so does a run whose stored steps came from another payload.
+ * Gives the new template to unfinished runs. An attempt in flight keeps the old template, and so
+ * does a run whose stored steps came from another payload.
  */
-function updateRuns(state: State, schedule: ScheduleRecord): Changed {
+function updateRuns(state: State, schedule: ScheduleRecord, oldTemplate: TaskDefinition): Changed {
   let changed: Changed = noRuns
   for (const task of listUnfinishedRuns(state, schedule)) {
-    if (!isOwn(task.origin?.run?.source ?? 'MANUAL')) continue
-    changed = { ...describeAttemptInFlight(task), ...changed }
+    const definition = planRunUpdate(state, task, schedule, oldTemplate)
+    if (definition !== undefined) changed = { ...describeAttemptInFlight(task), ...changed }
     // A run that began as at-most-once has no retry, whatever the new template says.
     const mayBeRetried = task.definition.guarantee === 'AT_LEAST_ONCE'
     if (!isWaiting(task) && !(mayBeRetried && isRuleActive(state, 'retriesTakeTemplate'))) continue
-    const { fireAtMs } = task.definition
-    const definition = buildRunDefinition(schedule, task.origin?.nominalMs ?? fireAtMs, fireAtMs)
-    if (refuseIfStepsConflict(task, { definition }) !== undefined) continue
+    if (definition === undefined || refuseIfStepsConflict(task, { definition }) !== undefined) {
+      if (hasReplacedPayload(task, schedule, oldTemplate))
+        changed = { outdatedTask: task.key, ...changed }
+      continue
+    }
     changeTask(state, task, task.state, (t) => reviseTask(state, t, definition))
     if (isWaiting(task) && isContentInDoubt(task)) changed = { doubtfulTask: task.key, ...changed }
     changed = { ...changed, changedCount: changed.changedCount + 1 }
@@ -434,7 +436,8 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
   const schedule = state.schedules.read(key)
   if (schedule === undefined) return notFound
   const { version } = schedule
-  const refused = refuseIfVersionDiffers(schedule, expectedVersion)
+  const refused =
+    refuseIfVersionDiffers(schedule, expectedVersion) ?? refuseIfRecreated(schedule, command)
   if (refused !== undefined) {
     state.listener?.scheduleConsidered(key)
     return refused
@@ -528,4 +531,12 @@ function checkWritePreconditions(
   return (
     findPreviousOutcome(schedule, requestHash) ?? refuseIfVersionDiffers(schedule, expectedVersion)
   )
+}
+
+/** Refuses a command that was planned for an earlier schedule with the same id. */
+function refuseIfRecreated(
+  { number, version }: ScheduleRecord,
+  { expectedNumber = number }: DefineSchedule | RemoveSchedule,
+): Outcome | undefined {
+  return expectedNumber === number ? undefined : { ok: false, code: 'VERSION_MISMATCH', version }
 }

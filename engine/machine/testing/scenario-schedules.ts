@@ -39,6 +39,10 @@ export function parseNumberOption(
   return text === undefined ? otherwise : Number(text)
 }
 
+function parseExpectedNumber({ options }: Line): { readonly expectedNumber?: number } {
+  return options.has('number') ? { expectedNumber: parseNumberOption(options, 'number', 0) } : {}
+}
+
 type Verb = (line: Line, machine: Machine, template: TaskDefinition) => Command
 
 export const scheduleVerbs: Readonly<Record<string, Verb>> = {
@@ -60,6 +64,7 @@ export const scheduleVerbs: Readonly<Record<string, Verb>> = {
       ...(reason === undefined ? {} : { pause: { reason, by: 'somebody' } }),
       ...(line.words.some(isItem) ? { step: parseStep(line, machine) } : {}),
       updatesRuns: line.words.includes('runs-too'),
+      ...parseExpectedNumber(line),
       requestHash: parseNumberOption(line.options, 'request', 0),
     }
   },
@@ -105,6 +110,7 @@ export const scheduleVerbs: Readonly<Record<string, Verb>> = {
     key: wordAt(line, 0),
     expectedVersion: parseNumberOption(line.options, 'version', 0),
     cancelsRuns: line.words.includes('cancel'),
+    ...parseExpectedNumber(line),
     requestHash: parseNumberOption(line.options, 'request', 0),
     memoryMs: parseNumberOption(line.options, 'memory', 60_000),
     ...(line.options.has('creation')

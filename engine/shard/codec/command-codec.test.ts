@@ -65,7 +65,8 @@ test('fields that a newer build added at the end are ignored', async () => {
         RetryTask: 9,
         RunTask: 6,
         DeleteTask: 8,
-        RemoveSchedule: 8,
+        RemoveSchedule: 9,
+        DefineSchedule: 17,
       }
       // In these fields 0 is a real value, so the placeholder is null.
       if (drawn.type === 'AdvanceClock') while (whole.length < 5) whole.push(null)

@@ -79,6 +79,8 @@ const additions = { children: listOf(newChild), seals: flag }
 /** If this is dropped, the command does the same, but its operation cannot be undone. */
 const operation = optional(text, { since: 12, isDroppable: true, none: 0 })
 const renewsKey = optional(flag, { since: 13, none: 0 })
+/** If this is dropped, only the version shows that the schedule is the one that was read. */
+const checkedSchedule = optional(number, { since: 17, isDroppable: true, none: 0 })
 const removal = {
   requestHash: number,
   memoryMs: number,
@@ -221,6 +223,7 @@ const declared: Declarations = {
     requestHash: number,
     lastOccurrence: optional(lastOccurrence, { since: 11 }),
     zoneOffsets,
+    expectedNumber: checkedSchedule,
   },
   PauseSchedule: {
     code: 32,
@@ -251,7 +254,14 @@ const declared: Declarations = {
     definition: optional(definition, { since: 0, none: 0 }),
     requestHash: number,
   },
-  RemoveSchedule: { code: 35, since: 0, ...target, cancelsRuns: flag, ...removal },
+  RemoveSchedule: {
+    code: 35,
+    since: 0,
+    ...target,
+    cancelsRuns: flag,
+    ...removal,
+    expectedNumber: checkedSchedule,
+  },
   UncancelTask: { code: 36, since: 12, key: text, operation: text },
   FinishUncancel: { code: 37, since: 12, key: text, operation: text },
   UndeleteTask: { code: 38, since: 12, task, requestHash: number, memoryMs: number },

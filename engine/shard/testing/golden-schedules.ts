@@ -153,6 +153,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
         return { ...defined, policy: { ...plainPolicy, catchup } }
       }),
       { ...defined, zoneOffsets },
+      { ...defined, expectedVersion: 3, expectedNumber: 41 },
     ],
     PauseSchedule: [
       { type: 'PauseSchedule', ...changed, reason: 'too loud', by: 'user/ü', untilMs: at },
@@ -175,6 +176,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
         memoryMs: 60_000,
         creationMemoryMs: 600_000,
       },
+      { type: 'RemoveSchedule', ...changed, cancelsRuns: false, memoryMs: 0, expectedNumber: 41 },
     ],
   }
 }

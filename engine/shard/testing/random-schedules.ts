@@ -243,6 +243,7 @@ export function arbitraryScheduleCommands(definition: fc.Arbitrary<TaskDefinitio
       updatesRuns: flag,
       lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),
       zoneOffsets,
+      expectedNumber: maybe(positive),
     }),
     PauseSchedule: complete({
       type: typed('PauseSchedule'),
@@ -276,6 +277,7 @@ export function arbitraryScheduleCommands(definition: fc.Arbitrary<TaskDefinitio
       memoryMs: natural,
       creationMemoryMs: maybe(positive),
       operation: maybe(text),
+      expectedNumber: maybe(positive),
     }),
   }
 }

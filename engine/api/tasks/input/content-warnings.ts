@@ -18,8 +18,18 @@ export function listContentWarnings(field: string, task: TaskRecord | undefined)
 }
 
 /** Returns the warnings for the outcome of a schedule's update. */
-export function listRunWarnings({ doubtfulTask }: { readonly doubtfulTask?: string }): Warning[] {
-  return doubtfulTask ? [buildUsedKeyWarning('schedule.task_template', idOf(doubtfulTask))] : []
+export function listRunWarnings(outcome: {
+  readonly doubtfulTask?: string
+  readonly outdatedTask?: string
+}): Warning[] {
+  const { doubtfulTask, outdatedTask } = outcome
+  const field = 'schedule.task_template'
+  const warnings = doubtfulTask ? [buildUsedKeyWarning(field, idOf(doubtfulTask))] : []
+  if (outdatedTask === undefined) return warnings
+  const message =
+    `does not reach the run ${idOf(outdatedTask)}, which has stored steps or settings of its ` +
+    `own; update that task with ${option}, or cancel it`
+  return [...warnings, { code: 'RUN_KEEPS_PAYLOAD', field, message }]
 }
 
 export function buildUsedKeyWarning(field: string, taskId: string): Warning {

@@ -31,7 +31,11 @@ export function withJobPolicy(view: ResourceView, namespace: string, task: WireT
 const noJobs: readonly JobMessage[] = []
 
 /** Finds the jobs that the task may belong to. Several are found only if they share a name. */
-function findJobs(view: ResourceView, around: string, task: WireTask): readonly JobMessage[] {
+export function findJobs(
+  view: ResourceView,
+  around: string,
+  task: WireTask,
+): readonly JobMessage[] {
   const handler = task.target?.worker?.handler
   if (!handler) return noJobs
   const namespace = task.namespace || around || defaultNamespace
