@@ -338,7 +338,7 @@ test('a job that has moved still runs in the queue that the application lists', 
   assert.equal((await client.getTask('a')).state, 'COMPLETED')
 })
 
-test("another job's schedule and an option that is not inherited warn, or are refused if strict", async (t) => {
+test('a foreign schedule and an option that is not inherited warn, or are refused if strict', async (t) => {
   const codes: string[] = []
   t.mock.method(process, 'emitWarning', (_: string, { code }: { code: string }) => codes.push(code))
   const when = { cron: '@daily', timeZone: 'Asia/Tokyo', overlap: 'buffer-one' } as const
@@ -348,13 +348,21 @@ test("another job's schedule and an option that is not inherited warn, or are re
   await strict.schedule('b', when)
   await lax.unschedule('missing')
   assert.equal(codes.length, 0)
-  await lax.schedule('a', { cron: '@daily' })
+  const plain = { cron: '@daily', timeZone: 'UTC' }
+  await lax.schedule('a', plain)
   assert.equal((await client.schedules.get('a')).overlap, 'SKIP')
-  await assert.rejects(strict.schedule('c', { cron: '@daily' }), /overlap: is set in the job/)
+  await assert.rejects(strict.schedule('c', plain), /overlap: is set in the job/)
   await assert.rejects(strict.schedule('a', when), /belongs to the job lax/)
   await assert.rejects(strict.unschedule('a'), /belongs to the job lax/)
-  await lax.unschedule('b')
-  assert.deepEqual(codes, ['OVERLAP_NOT_INHERITED', 'ZONE_NOT_INHERITED', 'FOREIGN_SCHEDULE'])
+  await client.schedules.create({
+    scheduleId: 'hook',
+    cron: '@daily',
+    task: { webhook: 'https://example.com' },
+  })
+  await assert.rejects(strict.unschedule('hook'), /belongs to no job/)
+  await lax.unschedule('hook')
+  await strict.unschedule('b')
+  assert.deepEqual(codes, ['OVERLAP_NOT_INHERITED', 'FOREIGN_SCHEDULE'])
   assert.deepEqual(
     (await collect(lax.schedules())).map((one) => one.scheduleId),
     ['a'],

@@ -62,6 +62,17 @@ export function markUndeclaredFields(task: TaskInput, form: InputForm, json: str
   return addMetadata(task, { [undeclaredKey]: [...new Set(fields.map(toPattern))].sort().join() })
 }
 
+/** Returns a schedule's metadata with the list of its new input, or undefined if that is the same. */
+export function replaceUndeclaredFields(
+  metadata: Readonly<Record<string, string>>,
+  task: TaskInput,
+): Record<string, string> | undefined {
+  const { [undeclaredKey]: before, ...others } = metadata
+  const after = task.metadata?.[undeclaredKey]
+  if (after === before) return undefined
+  return after === undefined ? others : { ...others, [undeclaredKey]: after }
+}
+
 /** Gives all items of a list one name, which contains no comma. */
 const toPattern = (path: string): string => path.replaceAll(/\[\d+\]|,/g, '*')
 

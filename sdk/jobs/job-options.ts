@@ -20,6 +20,7 @@ import { withoutUnset } from '../base/wire-values.ts'
 import { explainBullmqOptions } from './bullmq-names.ts'
 import { callOnlyOptions, scheduleOptions, taskOptions } from './generated-options.ts'
 import type { EnqueueOptions, Handlers, JobBatch, JobDefaults, JobDigest } from './job-types.ts'
+import type { JobPauseOptions, JobResumeOptions, JobScheduleChanges } from './job-types.ts'
 import type { JobScheduleOptions, JobSettings, Monthly, When } from './job-types.ts'
 import * as codecs from './option-codecs.ts'
 import type { StandardSchema } from './standard-schema.ts'
@@ -101,6 +102,27 @@ export const checkDeclaration: Check = explainBullmqOptions(checkDeclarationFiel
 export const checkScheduleOptions: Check = explainBullmqOptions(
   shape<JobScheduleOptions>({ ...whenFields, labels: texts, immediately: flag }),
 )
+
+export const checkPauseOptions: Check = shape<JobPauseOptions>({ reason: text, until: elsewhere })
+export const checkResumeOptions: Check = shape<JobResumeOptions>({ catchUp: flag })
+
+const checkChangeFields = shape<JobScheduleChanges<unknown>>({
+  input: elsewhere,
+  timeZone: text,
+  startTime: elsewhere,
+})
+
+export function checkScheduleChanges(changes: JobScheduleChanges<unknown>): void {
+  checkChangeFields(changes, '')
+  if (Object.values(changes).every((value) => value === undefined))
+    throw invalidArgument('changes', 'are empty: give input, timeZone or startTime')
+  // Such a value probably comes from an empty column, and would clear the setting.
+  for (const field of ['timeZone', 'startTime'] as const) {
+    const value: unknown = changes[field]
+    if (value === '' || value === null)
+      throw invalidArgument(field, 'is empty: give a value, or leave it out')
+  }
+}
 
 const enqueueOptions: codecs.OptionTable<EnqueueOptions, TaskInput> = {
   ...callOnlyOptions,

@@ -1,16 +1,20 @@
 // Reads and writes the schedules that a program gives a job at run time. All jobs of a namespace
 // share the ids of schedules, so a schedule belongs to the job that is its tasks' handler.
 
-import { SchedulerError } from '../base/errors.ts'
-import type { ScheduleInput } from '../generated/types.ts'
+import { invalidArgument, SchedulerError } from '../base/errors.ts'
+import { withoutUnset } from '../base/wire-values.ts'
+import type { ScheduleInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
 import type { Schedule } from '../resources/schedule-types.ts'
+import { parseDurationOption } from './durations.ts'
+import { replaceUndeclaredFields } from './input-form.ts'
 import type { Declaration } from './job-options.ts'
-import type { When } from './job-types.ts'
+import type { JobScheduleChanges, When } from './job-types.ts'
 import { listJobQueues, type QueueOwner } from './own-queues.ts'
 import { isStrict, type Strictness } from './strictness.ts'
 
 export interface ScheduledJob {
   readonly name: string
+  readonly queue: string
   readonly declaration: Declaration
   readonly strictness: Strictness
   readonly owner: QueueOwner
@@ -29,7 +33,7 @@ export async function applySchedule(
   immediately: boolean,
 ): Promise<void> {
   const { schedules } = job.owner.client
-  // Other calls need no read, since the server warns when a schedule changes its job.
+  // Other calls need no read, since the server refuses to replace another job's schedule.
   const mustRead = immediately || isStrict(job.declaration.strict)
   const before = mustRead ? await readAndCheckOwner(job, schedule.scheduleId) : undefined
   const isNew = immediately && (before === undefined || awaitsFirstRun(before))
@@ -49,7 +53,45 @@ export async function deleteSchedule(
   cancelTasks: boolean,
 ): Promise<void> {
   await readAndCheckOwner(job, id)
-  await job.owner.client.schedules.delete(id, { allowMissing: true, cancelTasks })
+  const { client } = job.owner
+  const schedule = { namespace: client.calls.namespace, scheduleId: id }
+  const caller = { jobId: job.name, jobQueue: job.queue }
+  await client.call('DeleteSchedule', { ...schedule, ...caller, allowMissing: true, cancelTasks })
+}
+
+/** Changes only what is given. `task` is the task that the job would create for the new input. */
+export async function updateSchedule(
+  job: ScheduledJob,
+  id: string,
+  { timeZone, startTime }: JobScheduleChanges<unknown>,
+  task: TaskInput | undefined,
+): Promise<void> {
+  const before = await readOwnSchedule(job, id)
+  const hasComputedKey = typeof job.declaration.concurrencyKey === 'function'
+  const template = withoutUnset<TaskInput>({
+    // The handler lets the server refuse the update if the id has changed hands since the read.
+    worker: { handler: job.name },
+    payload: task?.payload,
+    contentType: task?.contentType,
+    concurrencyKey: hasComputedKey ? task?.concurrencyKey : undefined,
+    metadata: task && replaceUndeclaredFields(before.task.metadata, task),
+  })
+  const changes = withoutUnset<ScheduleSettings>({ timeZone, startTime, task: template })
+  await job.owner.client.schedules.update(id, changes, { updatePendingTasks: task !== undefined })
+}
+
+/** Reads a schedule, and throws unless it runs this job. */
+export async function readOwnSchedule(job: ScheduledJob, id: string): Promise<Schedule> {
+  const { client } = job.owner
+  const schedule = await client.schedules.get(id)
+  const { worker, queue } = schedule.task
+  if (worker?.handler !== job.name) throw invalidArgument('id', describeOwner(schedule))
+  if ((queue || 'default') === job.queue) return schedule
+  // Either a deploy has moved the job, or another application has a job of the same name.
+  const request = { namespace: client.calls.namespace, jobId: job.name, queue: queue || 'default' }
+  const { queues } = await client.call('GetJobQueues', request)
+  if (queues.length === 0 || queues.includes(job.queue)) return schedule
+  throw invalidArgument('id', `the schedule ${id} belongs to another application's job ${job.name}`)
 }
 
 export async function* listSchedules(job: ScheduledJob): AsyncGenerator<Schedule, void, undefined> {
@@ -70,9 +112,19 @@ export function checkUninherited({ declaration, strictness }: ScheduledJob, when
     const violation = { field: 'overlap', description }
     strictness.warnOrRefuse('OVERLAP_NOT_INHERITED', violation, declaration.strict)
   }
-  if (declaration.timeZone && !when.timeZone && when.every === undefined) {
-    strictness.warn('ZONE_NOT_INHERITED', { field: 'timeZone', description })
+  const { timeZone = '' } = declaration
+  if (timeZone !== '' && timeZone !== 'UTC' && !when.timeZone && dependsOnZone(when)) {
+    // Inheriting the zone would move the runs of every schedule that a program writes again.
+    throw invalidArgument('timeZone', `${description}, as '${timeZone}' or 'UTC'`)
   }
+}
+
+const dayMs = 86_400_000
+
+/** Only an interval that is not a whole number of days can mean the same in every zone. */
+function dependsOnZone({ every, calendars = [] }: When): boolean {
+  if (every === undefined || calendars.length > 0) return true
+  return parseDurationOption(every, 'every') % dayMs === 0
 }
 
 async function readAndCheckOwner(job: ScheduledJob, id: string): Promise<Schedule | undefined> {
@@ -80,12 +132,14 @@ async function readAndCheckOwner(job: ScheduledJob, id: string): Promise<Schedul
     if (error instanceof SchedulerError && error.code === 'SCHEDULE_NOT_FOUND') return undefined
     throw error
   })
-  const handler = schedule?.task.worker?.handler
-  if (schedule !== undefined && handler !== job.name) {
-    const owner = handler ? `the job ${handler}` : 'no job'
-    const description = `the schedule ${id} belongs to ${owner}; schedules() lists this job's own`
-    const violation = { field: 'id', description }
+  if (schedule !== undefined && schedule.task.worker?.handler !== job.name) {
+    const violation = { field: 'id', description: describeOwner(schedule) }
     job.strictness.warnOrRefuse('FOREIGN_SCHEDULE', violation, job.declaration.strict)
   }
   return schedule
+}
+
+function describeOwner({ scheduleId, task }: Schedule): string {
+  const owner = task.worker?.handler ? `the job ${task.worker.handler}` : 'no job'
+  return `the schedule ${scheduleId} belongs to ${owner}; schedules() lists this job's own`
 }

@@ -43,6 +43,27 @@ export interface JobScheduleOptions extends When {
   readonly labels?: Readonly<Record<string, string>> | undefined
 }
 
+/** What `updateSchedule` changes. Everything else stays, including a pause. */
+export interface JobScheduleChanges<Given> extends Pick<When, 'timeZone' | 'startTime'> {
+  /**
+   * The input of later runs, and of the next attempts of unfinished ones. An attempt in flight
+   * keeps the old input, and so does a run that has stored a step.
+   */
+  readonly input?: Given | undefined
+}
+
+export interface JobPauseOptions {
+  /** A human-readable reason, which the schedule's history shows. */
+  readonly reason?: string | undefined
+  /** The time at which the pause ends by itself. By default it lasts until you resume. */
+  readonly until?: When['startTime']
+}
+
+export interface JobResumeOptions {
+  /** Applies the catch-up policy to the runs of the pause, which are otherwise skipped. */
+  readonly catchUp?: boolean | undefined
+}
+
 export interface JobBatch {
   /**
    * The maximum number of jobs in one call of `runBatch`. The worker's `concurrency` must be at

@@ -8,7 +8,7 @@ import { type FieldViolation, invalidArgument, SchedulerError } from '../base/er
 import { taskTemplateToWire } from '../generated/to-wire.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
 import { withoutUnset } from '../base/wire-values.ts'
-import type { Schedule } from '../resources/schedule-types.ts'
+import type { PauseOptions, ResumeOptions, Schedule } from '../resources/schedule-types.ts'
 import type { BatchOutcomes } from '../worker/worker-batch.ts'
 import { takesNoInput } from './chain-input.ts'
 import { Step } from './chain.ts'
@@ -16,9 +16,14 @@ import { type Duration, parseDurationOption } from './durations.ts'
 import { Member, type Planned } from './group.ts'
 import { formOf, markStep, markUndeclaredFields } from './input-form.ts'
 import { findOtherJob, type HandleOwner, JobHandle } from './job-handle.ts'
-import { checkDeclaration, checkScheduleOptions, type Declaration } from './job-options.ts'
 import {
   applyDefaults,
+  checkDeclaration,
+  checkPauseOptions,
+  checkResumeOptions,
+  checkScheduleChanges,
+  checkScheduleOptions,
+  type Declaration,
   hasSchedule,
   buildTaskTemplate,
   toScheduleSettings,
@@ -29,7 +34,9 @@ import {
   checkUninherited,
   deleteSchedule,
   listSchedules,
+  readOwnSchedule,
   type ScheduledJob,
+  updateSchedule,
 } from './job-schedules.ts'
 import { zeroAttemptsAdvice } from './job-style.ts'
 import { createJobTasks, type JobTasks } from './job-tasks.ts'
@@ -40,6 +47,9 @@ import type {
   JobContext,
   JobDefaults,
   JobDigest,
+  JobPauseOptions,
+  JobResumeOptions,
+  JobScheduleChanges,
   StepOptions,
 } from './job-types.ts'
 import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './job-types.ts'
@@ -224,7 +234,8 @@ export class Job<
 
   /**
    * Creates or replaces a schedule that runs this job, for example for one customer. Unlike a
-   * schedule in the job's declaration, it is never removed by a deploy.
+   * schedule in the job's declaration, it is never removed by a deploy. If another declared job has
+   * a schedule with this id, the call fails with SCHEDULE_EXISTS.
    */
   async schedule(id: string, when: JobScheduleOptions, input: Given): Promise<void> {
     checkScheduleOptions(when, '')
@@ -235,9 +246,31 @@ export class Job<
     await this.getOwnQueues().send(() => applySchedule(scheduled, schedule, immediately))
   }
 
+  /** Gives one of this job's schedules another input, zone or start time, and keeps the rest. */
+  async updateSchedule(id: string, changes: JobScheduleChanges<Given>): Promise<void> {
+    checkScheduleChanges(changes)
+    const { input } = changes
+    const task = input === undefined ? undefined : await this.buildTask(input, undefined, 'input')
+    await updateSchedule(this.toScheduledJob(), id, changes, task)
+  }
+
+  /** Skips the runs of one of this job's schedules. A run that has begun still gets its retries. */
+  async pauseSchedule(id: string, options: JobPauseOptions = {}): Promise<void> {
+    checkPauseOptions(options, '')
+    await readOwnSchedule(this.toScheduledJob(), id)
+    await this.client().schedules.pause(id, withoutUnset<PauseOptions>(options))
+  }
+
+  /** Ends the pause of one of this job's schedules, if it is paused. */
+  async resumeSchedule(id: string, options: JobResumeOptions = {}): Promise<void> {
+    checkResumeOptions(options, '')
+    await readOwnSchedule(this.toScheduledJob(), id)
+    await this.client().schedules.resume(id, withoutUnset<ResumeOptions>(options))
+  }
+
   /**
    * Deletes a schedule if it exists. With `cancelRuns`, its unfinished runs are cancelled too. If
-   * the schedule is not this job's, a strict job refuses, and any other deletes it with a warning.
+   * it belongs to another declared job, the call fails with SCHEDULE_EXISTS.
    */
   async unschedule(id: string, options: { readonly cancelRuns?: boolean } = {}): Promise<void> {
     await deleteSchedule(this.toScheduledJob(), id, options.cancelRuns ?? false)
@@ -252,8 +285,8 @@ export class Job<
   }
 
   private toScheduledJob(): ScheduledJob {
-    const { name, declaration, strictness } = this
-    return { name, declaration, strictness, owner: this.getOwner() }
+    const { name, queue, declaration, strictness } = this
+    return { name, queue, declaration, strictness, owner: this.getOwner() }
   }
 
   /** @internal Makes the job part of an application, whose defaults apply from now on. */

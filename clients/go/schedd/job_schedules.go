@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"iter"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -39,7 +41,8 @@ func (d *Definition[In, Out]) Scheduled(when When, input In) *Definition[In, Out
 }
 
 // Schedule creates or replaces a schedule of this job, such as one for a customer. Deploys do not
-// affect it, so it lasts until Unschedule.
+// affect it, so it lasts until Unschedule. If another declared job has a schedule with this id, it
+// fails with ErrScheduleExists.
 func (d *Definition[In, Out]) Schedule(ctx context.Context, client *Client, id string, when When, input In) (*Schedule, error) {
 	schedule, err := d.buildSchedule(id, when, input)
 	if err != nil {
@@ -48,7 +51,7 @@ func (d *Definition[In, Out]) Schedule(ctx context.Context, client *Client, id s
 	if err := d.checkUninherited(when); err != nil {
 		return nil, err
 	}
-	// Other calls need no read, since the server warns when a schedule changes its job.
+	// Other calls need no read, since the server refuses to replace another job's schedule.
 	if when.Immediately || d.isStrict() {
 		before, err := d.readAndCheckOwner(ctx, client, id)
 		if err != nil {
@@ -69,13 +72,80 @@ func awaitsFirstRun(schedule *Schedule) bool {
 	return schedule.Metadata[firstRun] != "" && schedule.Stats.RunCount == 0
 }
 
-// Unschedule deletes a schedule if it exists. If the schedule is not this job's, a strict job
-// refuses, and any other deletes it with a warning.
+// ScheduleChanges says what [Definition.UpdateSchedule] changes. A zero field changes nothing.
+type ScheduleChanges[In any] struct {
+	// Input is the input of later runs, and of the next attempts of unfinished ones. An attempt in
+	// flight keeps the old input, and so does a run that has stored a step.
+	Input *In
+	// TimeZone is an IANA time zone.
+	TimeZone string
+	// StartTime is the earliest possible time of a run.
+	StartTime time.Time
+}
+
+// UpdateSchedule gives one of this job's schedules another input, zone or start time. Everything
+// else stays, including a pause.
+func (d *Definition[In, Out]) UpdateSchedule(ctx context.Context, client *Client, id string, changes ScheduleChanges[In]) (*Schedule, error) {
+	schedule := Schedule{ID: id, Spec: ScheduleSpec{TimeZone: changes.TimeZone, StartTime: changes.StartTime}}
+	var mask []string
+	if changes.TimeZone != "" {
+		mask = append(mask, "spec.time_zone")
+	}
+	if !changes.StartTime.IsZero() {
+		mask = append(mask, "spec.start_time")
+	}
+	if changes.Input != nil {
+		template, err := d.buildTemplate(*changes.Input, "Input")
+		if err != nil {
+			return nil, err
+		}
+		schedule.Task = template
+		mask = append(mask, "task_template.payload", "task_template.content_type")
+		if d.computeKey != nil {
+			mask = append(mask, "task_template.concurrency_key")
+		}
+	}
+	if mask == nil {
+		return nil, invalid("changes", "are empty: give Input, TimeZone or StartTime")
+	}
+	if err := d.requireOwnSchedule(ctx, client, id); err != nil {
+		return nil, err
+	}
+	// The handler lets the server refuse the update if the id has changed hands since the read.
+	schedule.Task.Target = ToWorker(d.name)
+	mask = append(mask, "task_template.target")
+	return client.Schedules.Update(ctx, schedule, mask, Option{"updatePendingTasks", changes.Input != nil})
+}
+
+// PauseSchedule skips the runs of one of this job's schedules until ResumeSchedule. A run that has
+// begun still gets its retries. It takes [WithReason] and [Until].
+func (d *Definition[In, Out]) PauseSchedule(ctx context.Context, client *Client, id string, options ...Option) (*Schedule, error) {
+	if err := d.requireOwnSchedule(ctx, client, id); err != nil {
+		return nil, err
+	}
+	return client.Schedules.Pause(ctx, id, options...)
+}
+
+// ResumeSchedule ends the pause of one of this job's schedules, if it is paused. It takes [CatchUp].
+func (d *Definition[In, Out]) ResumeSchedule(ctx context.Context, client *Client, id string, options ...Option) (*Schedule, error) {
+	if err := d.requireOwnSchedule(ctx, client, id); err != nil {
+		return nil, err
+	}
+	return client.Schedules.Resume(ctx, id, options...)
+}
+
+// Unschedule deletes a schedule if it exists. If it belongs to another declared job, it fails with
+// ErrScheduleExists.
 func (d *Definition[In, Out]) Unschedule(ctx context.Context, client *Client, id string) error {
 	if _, err := d.readAndCheckOwner(ctx, client, id); err != nil {
 		return err
 	}
-	return client.Schedules.Delete(ctx, id, AllowMissing())
+	err := client.Schedules.Delete(ctx, id, AllowMissing(), Option{"jobId", d.name}, Option{"jobQueue", d.queue()})
+	// A server of 0.12.0 does not check the owner, and names the field only in its words.
+	if errors.Is(err, ErrInvalidArgument) && strings.Contains(err.Error(), `there is no parameter "job`) {
+		return client.Schedules.Delete(ctx, id, AllowMissing())
+	}
+	return err
 }
 
 // Schedules yields this job's schedules, without their inputs. It looks in its application's present
@@ -83,12 +153,12 @@ func (d *Definition[In, Out]) Unschedule(ctx context.Context, client *Client, id
 // leaves out the schedule of [Definition.Scheduled], which deploys create and remove.
 func (d *Definition[In, Out]) Schedules(ctx context.Context, client *Client, formerQueues ...string) iter.Seq2[*Schedule, error] {
 	return func(yield func(*Schedule, error) bool) {
-		queues, err := d.readQueues(ctx, client)
+		queues, err := d.readQueues(ctx, client, d.queue())
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		queues = append(queues, formerQueues...)
+		queues = append(append(queues, d.queue()), formerQueues...)
 		for one, err := range client.Schedules.List(ctx, ScheduleFilter{Target: d.name, Queues: queues}, ListOptions{}) {
 			// The filter also matches a webhook's host or a broker connection with the job's name.
 			if err == nil && (findScheduledHandler(one) != d.name || one.Labels["schedd/declared"] != "") {
@@ -101,16 +171,36 @@ func (d *Definition[In, Out]) Schedules(ctx context.Context, client *Client, for
 	}
 }
 
-// readQueues asks for the job's queues. A definition does not know its application, so the server
-// infers that from the job's own queue.
-func (d *Definition[In, Out]) readQueues(ctx context.Context, client *Client) ([]string, error) {
-	own := cmp.Or(d.options.Queue, "default")
-	r := client.newRequest(http.MethodGet, "jobs", object{"queue": own}).on(d.name, "/queues")
+func (d *Definition[In, Out]) queue() string { return cmp.Or(d.options.Queue, "default") }
+
+// readQueues asks for all queues of the job with this name that has the given one. A definition
+// does not know its application, so the server infers it from that queue.
+func (d *Definition[In, Out]) readQueues(ctx context.Context, client *Client, queue string) ([]string, error) {
+	r := client.newRequest(http.MethodGet, "jobs", object{"queue": queue}).on(d.name, "/queues")
 	var answer struct{ Queues []string }
-	if err := client.call(ctx, r, &answer); err != nil {
-		return nil, err
+	err := client.call(ctx, r, &answer)
+	return answer.Queues, err
+}
+
+// requireOwnSchedule fails unless the schedule exists and runs this job.
+func (d *Definition[In, Out]) requireOwnSchedule(ctx context.Context, client *Client, id string) error {
+	schedule, err := client.Schedules.Get(ctx, id)
+	if err != nil {
+		return err
 	}
-	return append(answer.Queues, own), nil
+	if findScheduledHandler(schedule) != d.name {
+		return invalid("id", describeOwner(schedule))
+	}
+	queue := cmp.Or(schedule.Task.Queue, "default")
+	if queue == d.queue() {
+		return nil
+	}
+	// Either a deploy has moved the job, or another application has a job of the same name.
+	queues, err := d.readQueues(ctx, client, queue)
+	if err != nil || len(queues) == 0 || slices.Contains(queues, d.queue()) {
+		return err
+	}
+	return invalid("id", fmt.Sprintf("the schedule %s belongs to another application's job %s", id, d.name))
 }
 
 // readAndCheckOwner returns nil if no schedule has the id.
@@ -122,12 +212,15 @@ func (d *Definition[In, Out]) readAndCheckOwner(ctx context.Context, client *Cli
 	if err != nil || findScheduledHandler(schedule) == d.name {
 		return schedule, err
 	}
+	return schedule, d.warnOrRefuse("FOREIGN_SCHEDULE", "id", describeOwner(schedule))
+}
+
+func describeOwner(schedule *Schedule) string {
 	owner := "no job"
 	if handler := findScheduledHandler(schedule); handler != "" {
 		owner = "the job " + handler
 	}
-	why := fmt.Sprintf("the schedule %s belongs to %s; Schedules lists this job's own", id, owner)
-	return schedule, d.warnOrRefuse("FOREIGN_SCHEDULE", "id", why)
+	return fmt.Sprintf("the schedule %s belongs to %s; Schedules lists this job's own", schedule.ID, owner)
 }
 
 func findScheduledHandler(schedule *Schedule) string {
@@ -144,8 +237,11 @@ func (d *Definition[In, Out]) checkUninherited(when When) error {
 		return nil
 	}
 	const why = "is set in Scheduled, which covers only the declared schedule: pass it to Schedule too"
-	if d.when.TimeZone != "" && when.TimeZone == "" && when.Every == 0 {
-		d.warn("ZONE_NOT_INHERITED", "When.TimeZone", why)
+	// Only an interval that is not a whole number of days can mean the same in every zone.
+	dependsOnZone := when.Every%(24*time.Hour) == 0 || when.Calendars != nil && len(*when.Calendars) > 0
+	if zone := cmp.Or(d.when.TimeZone, "UTC"); zone != "UTC" && when.TimeZone == "" && dependsOnZone {
+		// Inheriting the zone would move the runs of every schedule that a program writes again.
+		return invalid("When.TimeZone", fmt.Sprintf(`%s, as %q or "UTC"`, why, zone))
 	}
 	if cmp.Or(d.when.Overlap, OverlapSkip) != OverlapSkip && when.Overlap == "" {
 		return d.warnOrRefuse("OVERLAP_NOT_INHERITED", "When.Overlap", why)

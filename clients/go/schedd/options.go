@@ -33,6 +33,9 @@ func WithReason(reason string) Option { return Option{"reason", reason} }
 // Until ends a pause at this time.
 func Until(end time.Time) Option { return Option{"until", end} }
 
+// CatchUp makes a resume apply the schedule's catch-up policy to the occurrences of the pause.
+func CatchUp() Option { return Option{"catchUp", true} }
+
 // Force deletes a task that has not ended, by cancelling it first.
 func Force() Option { return Option{"force", true} }
 

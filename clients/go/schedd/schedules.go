@@ -51,7 +51,7 @@ func (s Schedules) Pause(ctx context.Context, id string, options ...Option) (*Sc
 	return fetch[Schedule](ctx, s.client, r, "schedule")
 }
 
-// Resume ends a pause. It takes [WithEtag].
+// Resume ends a pause. It takes [CatchUp] and [WithEtag].
 func (s Schedules) Resume(ctx context.Context, id string, options ...Option) (*Schedule, error) {
 	r := s.client.newRequest(http.MethodPost, "schedules", nil, options...).on(id, ":resume")
 	return fetch[Schedule](ctx, s.client, r, "schedule")

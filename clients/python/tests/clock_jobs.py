@@ -61,12 +61,18 @@ class JobsTest(unittest.TestCase):
         strict = self.app.declaration(name="strict", strict=True, **when)(lambda: None)
         self.cluster.run(self.app)
         strict.schedule("of-strict", when)
+        plain: Any = {"cron": "@yearly", "time_zone": "UTC"}
         with self.assertLogs("schedd.app") as logs:
-            lax.schedule("of-lax", {"cron": "@yearly"})
-            lax.unschedule("of-strict")
-        self.assertRegex(str(logs.output), "OVERLAP_NOT_INH.*ZONE_NOT_INH.*FOREIGN_SCHEDULE")
+            lax.schedule("of-lax", plain)
+            with self.assertRaisesRegex(SchedulerError, "SCHEDULE_EXISTS"):
+                lax.unschedule("of-strict")
+        self.assertRegex(str(logs.output), "OVERLAP_NOT_INH.*FOREIGN_SCHEDULE")
+        strict.unschedule("of-strict")
         with self.assertRaisesRegex(SchedulerError, "overlap_policy"):
-            strict.schedule("of-strict", {"cron": "@yearly"})
+            strict.schedule("of-strict", plain)
+        with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
+            lax.schedule("of-lax", {"every": "2d"})
+        lax.schedule("of-lax", {"every": "36h"})
         with self.assertRaisesRegex(SchedulerError, "belongs to the job lax"):
             strict.schedule("of-lax", when)
 
@@ -80,6 +86,33 @@ class JobsTest(unittest.TestCase):
         self.assertEqual(list(strict.schedules()), [])
         lax.unschedule("of-lax")
         self.cluster.run(App(self.app.name))
+
+    def test_a_schedule_is_changed_with_asyncio(self) -> None:
+        paid: list[int] = []
+
+        @self.app.job
+        def pay(cents: int = 1) -> None:
+            paid.append(cents)
+
+        self.cluster.run(self.app)
+        pay.schedule("pay", {"cron": "@daily"}, 900)
+
+        async def play() -> None:
+            async with self.app.async_client:
+                await pay.apause_schedule("pay", reason="on leave")
+                await pay.aupdate_schedule("pay", arguments={"cents": 500})
+                self.cluster.advance(days=2)
+                self.assertEqual(paid, [])
+                await pay.aresume_schedule("pay", catch_up=True)
+                self.cluster.advance(seconds=1)
+                await pay.aupdate_schedule("pay", arguments={})
+                self.cluster.advance(days=1)
+                with self.assertRaisesRegex(SchedulerError, "time_zone: is empty"):
+                    await pay.aupdate_schedule("pay", time_zone="")
+                await pay.aunschedule("pay")
+
+        asyncio.run(play())
+        self.assertEqual(paid, [500, 1])
 
     def test_a_moved_job_finds_its_schedule_for_the_last_working_day(self) -> None:
         bank = {"calendarId": "bank", "annualDays": ["01-01"]}

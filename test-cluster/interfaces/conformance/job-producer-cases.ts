@@ -140,4 +140,70 @@ export const producerCases: Cases<CaseContext> = {
     await producer.ask('unschedule', 'charge', { scheduleId: unique })
     await assert.rejects(admin.schedules.get(unique), { code: 'SCHEDULE_NOT_FOUND' })
   },
+
+  async 'a schedule changes only in what is named'({ producer, admin, unique: scheduleId }) {
+    const ask = (op: string, fields: object) =>
+      producer.ask(op, 'charge', { scheduleId, ...fields })
+    const read = () => admin.schedules.get(scheduleId)
+    await ask('schedule', { ...distant, input: { customer: 'ada' } })
+    // No worker runs yet, so this run stays unfinished.
+    const { taskId } = await admin.schedules.trigger(scheduleId)
+    const until = new Date(Date.now() + inMs)
+    const startTime = new Date(Date.now() + 2 * inMs)
+    await ask('pauseSchedule', { reason: 'on leave', until })
+    await ask('updateSchedule', { startTime })
+    await ask('updateSchedule', { timeZone: 'Asia/Tokyo' })
+    assertIsCharge((await read()).task, 'ada')
+    await ask('updateSchedule', { input: { customer: 'bob' } })
+    const kept = { cron: [distant.cron], timeZone: 'Asia/Tokyo', startTime }
+    assert.partialDeepStrictEqual(await read(), { ...kept, pause: { reason: 'on leave', until } })
+    assertIsCharge((await read()).task, 'bob')
+    assertIsCharge(await admin.getTask(taskId), 'bob')
+    await ask('resumeSchedule', { catchUp: true })
+    assert.equal((await read()).state, 'ACTIVE')
+    const empty = await producer.expectFailure('updateSchedule', 'charge', { scheduleId })
+    assert.equal(empty.code, 'INVALID_ARGUMENT')
+    await admin.schedules.delete(scheduleId, { cancelTasks: true })
+    const late = await producer.expectFailure('updateSchedule', 'charge', { scheduleId, startTime })
+    assert.equal(late.code, 'SCHEDULE_NOT_FOUND')
+  },
+
+  async "JOB-8: a job leaves another's schedule alone"({ producer, admin, unique }) {
+    const jobs = [{ jobId: unique }]
+    await admin.call('DeclareApplication', { application: unique, revision: '1', jobs })
+    const task = { worker: { handler: unique } }
+    const { etag } = await admin.schedules.create({ ...distant, scheduleId: unique, task })
+    const fields = {
+      ...distant,
+      scheduleId: unique,
+      reason: 'no',
+      until: new Date(Date.now() + inMs),
+    }
+    const expected = {
+      schedule: 'SCHEDULE_EXISTS',
+      unschedule: 'SCHEDULE_EXISTS',
+      updateSchedule: 'INVALID_ARGUMENT',
+      pauseSchedule: 'INVALID_ARGUMENT',
+      resumeSchedule: 'INVALID_ARGUMENT',
+    }
+    for (const [op, code] of Object.entries(expected)) {
+      const failure = await producer.expectFailure(op, 'ping', fields)
+      assert.equal(failure.code, code, op)
+      assert.match(failure.message, new RegExp(`belongs to the job ${unique}`), op)
+    }
+    assert.equal((await admin.schedules.get(unique)).etag, etag)
+    await admin.call('DeleteApplication', { application: unique })
+    await producer.ask('unschedule', 'ping', fields)
+    await assert.rejects(admin.schedules.get(unique), { code: 'SCHEDULE_NOT_FOUND' })
+  },
+
+  async 'a schedule needs a zone if its job has one'({ producer, admin, unique: scheduleId }) {
+    const fields = { scheduleId, cron: distant.cron }
+    const { code, message } = await producer.expectFailure('schedule', 'ping', fields)
+    assert.equal(code, 'INVALID_ARGUMENT')
+    assert.match(message, /time_?zone: .*Europe\/Berlin/i)
+    await producer.ask('schedule', 'charge', { ...fields, input: { customer: 'ada' } })
+    assert.equal((await admin.schedules.get(scheduleId)).timeZone, 'UTC')
+    await admin.schedules.delete(scheduleId)
+  },
 }

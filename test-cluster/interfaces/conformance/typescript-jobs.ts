@@ -114,8 +114,12 @@ export interface JobCommand {
   readonly lines: number
   readonly scheduleId: string
   readonly cron: string
-  readonly timeZone: string
+  readonly timeZone?: string
   readonly immediately?: boolean
+  readonly startTime?: string
+  readonly reason?: string
+  readonly until?: string
+  readonly catchUp?: boolean
 }
 
 type Named = Job<string, unknown>
@@ -165,6 +169,18 @@ const operations = {
     const scheduleIds: string[] = []
     for await (const one of named.schedules()) scheduleIds.push(one.scheduleId)
     return { scheduleIds }
+  },
+  async updateSchedule(named: Named, { scheduleId, input, timeZone, startTime }: JobCommand) {
+    await named.updateSchedule(scheduleId, { input, timeZone, startTime })
+    return {}
+  },
+  async pauseSchedule(named: Named, { scheduleId, reason, until }: JobCommand) {
+    await named.pauseSchedule(scheduleId, { reason, until })
+    return {}
+  },
+  async resumeSchedule(named: Named, { scheduleId, catchUp }: JobCommand) {
+    await named.resumeSchedule(scheduleId, { catchUp })
+    return {}
   },
   async unschedule(named: Named, { scheduleId }: JobCommand) {
     await named.unschedule(scheduleId)

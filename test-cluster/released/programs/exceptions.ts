@@ -9,13 +9,23 @@ interface Exceptions {
   readonly reworded?: readonly (readonly [file: string, was: string, is: string])[]
 }
 
+const refusedSchedules =
+  "a job can no longer delete another's schedule, or leave out a zone that its definition has"
+
 /** The key is the name of a suite. */
 export const exceptions: Readonly<Record<string, Exceptions>> = {
+  typescript: {
+    dropped: {
+      "another job's schedule and an option that is not inherited warn, or are refused if strict":
+        refusedSchedules,
+    },
+  },
   python: {
     dropped: {
       test_a_job_that_is_not_strict_only_warns:
         '`pytest.raises` no longer catches the exception of a job that is not strict',
       test_an_older_suite_with_an_older_server: 'the test server has to be of 0.12.0 or later',
+      test_foreign_schedules_and_lost_options_warn_or_are_refused: refusedSchedules,
     },
   },
 }

@@ -57,6 +57,23 @@ func newProducer[In, Out any](job *schedd.Definition[In, Out]) producer {
 				ids = append(ids, one.ID)
 			}
 			return message{"scheduleIds": ids}, nil
+		case "updateSchedule":
+			changes := schedd.ScheduleChanges[In]{TimeZone: c.TimeZone, StartTime: c.StartTime}
+			if c.Input != nil {
+				changes.Input = &input
+			}
+			_, err := job.UpdateSchedule(ctx, client, c.ScheduleID, changes)
+			return message{}, err
+		case "pauseSchedule":
+			_, err := job.PauseSchedule(ctx, client, c.ScheduleID, schedd.WithReason(c.Reason), schedd.Until(c.Until))
+			return message{}, err
+		case "resumeSchedule":
+			var options []schedd.Option
+			if c.CatchUp {
+				options = append(options, schedd.CatchUp())
+			}
+			_, err := job.ResumeSchedule(ctx, client, c.ScheduleID, options...)
+			return message{}, err
 		case "unschedule":
 			return message{}, job.Unschedule(ctx, client, c.ScheduleID)
 		case "cancel":

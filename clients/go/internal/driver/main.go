@@ -25,7 +25,9 @@ type command struct {
 	Namespace, APIKey, RequestID, Etag      string
 	TaskID, Payload, LabelSelector          string
 	ScheduleID, Cron, TimeZone              string
-	Immediately                             bool
+	Immediately, CatchUp                    bool
+	Reason                                  string
+	StartTime, Until                        time.Time
 	Labels, Headers                         map[string]string
 	Priority, PageSize, Concurrency         int
 	DueMs, NowMs                            int64

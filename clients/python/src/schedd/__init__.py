@@ -20,7 +20,14 @@ from schedd._jobs.generated_options import QueueOptions
 from schedd._jobs.groups import All, Group
 from schedd._jobs.job import Job, Step
 from schedd._jobs.middleware import JobRun, Middleware
-from schedd._jobs.options import CallOptions, JobDefaults, JobOptions, Monthly, When
+from schedd._jobs.options import (
+    CallOptions,
+    JobDefaults,
+    JobOptions,
+    Monthly,
+    ScheduleChanges,
+    When,
+)
 from schedd._jobs.producer import JobCall, NewJob
 from schedd._jobs.retry import Retry
 from schedd._jobs.signature import InvalidPayload, InvalidResult
@@ -96,6 +103,7 @@ __all__ = [
     "Retry",
     "RetryAfter",
     "ScheduleBatchResult",
+    "ScheduleChanges",
     "ScheduleFields",
     "SchedulerError",
     "SchedulerWarning",

@@ -150,6 +150,29 @@ def enqueue_group(job: Job[..., Any], command: Json) -> Json:
     return {"total": progress and progress.total_count, "listed": len(list(handle.children()))}
 
 
+def run_schedule_command(job: Any, command: Json, arguments: Json) -> Json:
+    op, name = command["op"], command.get("scheduleId")
+    zone = {"time_zone": command["timeZone"]} if "timeZone" in command else {}
+    if op == "schedules":
+        return {"scheduleIds": [one.schedule_id for one in job.schedules()]}
+    if op == "schedule":
+        when = {"cron": command["cron"], "immediately": command.get("immediately", False), **zone}
+        job.schedule(name, when, **arguments)
+    elif op == "updateSchedule":
+        changes = {**zone, "arguments": arguments} if "input" in command else zone
+        if "startTime" in command:
+            changes["start_time"] = datetime.fromisoformat(command["startTime"])
+        job.update_schedule(name, **changes)
+    elif op == "pauseSchedule":
+        until = datetime.fromisoformat(command["until"])
+        job.pause_schedule(name, reason=command["reason"], until=until)
+    elif op == "resumeSchedule":
+        job.resume_schedule(name, catch_up=command.get("catchUp", False))
+    else:
+        job.unschedule(name)
+    return {}
+
+
 def run(command: Json) -> Json:
     op = command["op"]
     job = next(one for one in JOBS if one.name == command["job"])
@@ -165,16 +188,8 @@ def run(command: Json) -> Json:
     if op == "enqueueMany":
         handles = app.enqueue_many(job.prepare(Number(**one)) for one in command["inputs"])
         return {"taskIds": [handle.id for handle in handles]}
-    if op == "schedule":
-        cron, zone, now = command["cron"], command["timeZone"], command.get("immediately", False)
-        name = command["scheduleId"]
-        job.schedule(name, {"cron": cron, "time_zone": zone, "immediately": now}, **arguments)
-        return {}
-    if op == "schedules":
-        return {"scheduleIds": [one.schedule_id for one in job.schedules()]}
-    if op == "unschedule":
-        job.unschedule(command["scheduleId"])
-        return {}
+    if "schedule" in op.lower():
+        return run_schedule_command(job, command, arguments)
     handle = job.handle(command["taskId"])
     if op == "result":
         return {

@@ -9,7 +9,7 @@ import re
 import uuid
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import (
     TYPE_CHECKING,
     Any,
@@ -33,7 +33,9 @@ from schedd._jobs.options import (
     CallOptions,
     Digest,
     JobOptions,
+    ScheduleChanges,
     When,
+    depends_on_zone,
     is_schedule_off,
     to_schedule_fields,
     to_task_fields,
@@ -183,7 +185,10 @@ class Job[**P, R]:
         return AsyncHandle(self._app.async_client, Receipt(task_id), self._definition.signature)
 
     def schedule(self, schedule_id: str, when: When, /, *args: P.args, **kwargs: P.kwargs) -> None:
-        """Creates or replaces a schedule that calls the job, such as one for each customer."""
+        """Creates or replaces a schedule that calls the job, such as one for each customer.
+
+        If another declared job has a schedule with this id, it raises `SCHEDULE_EXISTS`.
+        """
         plan = self._plan_schedule(when, self._definition.signature.name_arguments(args, kwargs))
         apply = functools.partial(self._open_schedules().apply, schedule_id, *plan)
         if not self._app._join_transaction(apply):
@@ -198,10 +203,60 @@ class Job[**P, R]:
         if not await self._app._ajoin_transaction(apply):
             await self._open_async_schedules().apply(schedule_id, *plan)
 
+    def update_schedule(self, schedule_id: str, /, **changes: Unpack[ScheduleChanges]) -> None:
+        """Gives one of this job's schedules other arguments, another zone or another start time.
+
+        Everything else stays, including a pause.
+        """
+        plan = self._plan_schedule_update(changes)
+        update = functools.partial(self._open_schedules().update, schedule_id, *plan)
+        if not self._app._join_transaction(update):
+            update()
+
+    async def aupdate_schedule(
+        self, schedule_id: str, /, **changes: Unpack[ScheduleChanges]
+    ) -> None:
+        """The asyncio version of `update_schedule`."""
+        plan = self._plan_schedule_update(changes)
+        update = functools.partial(self._open_schedules().update, schedule_id, *plan)
+        if not await self._app._ajoin_transaction(update):
+            await self._open_async_schedules().update(schedule_id, *plan)
+
+    def pause_schedule(
+        self, schedule_id: str, /, *, reason: str | None = None, until: datetime | None = None
+    ) -> None:
+        """Skips the runs of one of this job's schedules, until `resume_schedule` or `until`.
+
+        A run that has begun still gets its retries.
+        """
+        pause = functools.partial(self._open_schedules().pause, schedule_id, reason, until)
+        if not self._app._join_transaction(pause):
+            pause()
+
+    async def apause_schedule(
+        self, schedule_id: str, /, *, reason: str | None = None, until: datetime | None = None
+    ) -> None:
+        """The asyncio version of `pause_schedule`."""
+        pause = functools.partial(self._open_schedules().pause, schedule_id, reason, until)
+        if not await self._app._ajoin_transaction(pause):
+            await self._open_async_schedules().pause(schedule_id, reason, until)
+
+    def resume_schedule(self, schedule_id: str, /, *, catch_up: bool = False) -> None:
+        """Ends a pause. With `catch_up`, the catch-up policy applies to the runs of the pause."""
+        resume = functools.partial(self._open_schedules().resume, schedule_id, catch_up)
+        if not self._app._join_transaction(resume):
+            resume()
+
+    async def aresume_schedule(self, schedule_id: str, /, *, catch_up: bool = False) -> None:
+        """The asyncio version of `resume_schedule`."""
+        resume = functools.partial(self._open_schedules().resume, schedule_id, catch_up)
+        if not await self._app._ajoin_transaction(resume):
+            await self._open_async_schedules().resume(schedule_id, catch_up)
+
     def unschedule(self, schedule_id: str) -> None:
         """Deletes the schedule if it exists.
 
-        If it is not this job's, a strict job refuses, and any other deletes it with a warning.
+        If it belongs to another declared job, it raises `SCHEDULE_EXISTS`.
         """
         delete = functools.partial(self._open_schedules().delete, schedule_id)
         if not self._app._join_transaction(delete):
@@ -358,14 +413,40 @@ class Job[**P, R]:
 
     def _open_schedules(self) -> JobSchedules:
         strictness = self._definition.signature.strictness
-        return JobSchedules(self._app.client.schedules, self.name, strictness)
+        return JobSchedules(self._app.client.schedules, self.name, self._queue, strictness)
 
     def _open_async_schedules(self) -> AsyncJobSchedules:
+        schedules = self._app.async_client.schedules
         strictness = self._definition.signature.strictness
-        return AsyncJobSchedules(self._app.async_client.schedules, self.name, strictness)
+        return AsyncJobSchedules(schedules, self.name, self._queue, strictness)
+
+    @property
+    def _queue(self) -> str:
+        return self._options.get("queue") or "default"
 
     def _list_queue_names(self) -> list[str]:
-        return sorted({self._options.get("queue") or "default", *self._app._list_queues()})
+        return sorted({self._queue, *self._app._list_queues()})
+
+    def _plan_schedule_update(self, changes: Mapping[str, Any]) -> tuple[ScheduleFields, bool]:
+        """Returns the fields that an update changes, and whether they include the input."""
+        check_names(ScheduleChanges, changes)
+        if not changes:
+            raise invalid_argument("changes", "are empty: give arguments, time_zone or start_time")
+        for key, value in changes.items():
+            # Such a value probably comes from an empty column, and would clear the setting.
+            if value is None or value == "":
+                raise invalid_argument(key, "is empty: give a value, or leave it out")
+        # The handler lets the server refuse the update if the id has changed hands meanwhile.
+        task: dict[str, Any] = {"worker": self.name}
+        if "arguments" in changes:
+            named = self._definition.signature.name_arguments((), changes["arguments"])
+            new = self._build_task(named)
+            task.update(payload=new.get("payload", b""), content_type=new.get("content_type", ""))
+            if callable(self._options.get("concurrency_key")):
+                task["concurrency_key"] = new["concurrency_key"]
+        fields = {key: one for key, one in changes.items() if key != "arguments"} | {"task": task}
+        encode_schedule(fields)
+        return cast(ScheduleFields, fields), "arguments" in changes
 
     def _plan_schedule(
         self, when: Mapping[str, Any], named: Mapping[str, object]
@@ -380,8 +461,10 @@ class Job[**P, R]:
         overlap = own.get("overlap_policy") or "skip"
         if overlap.lower() != "skip" and not when.get("overlap_policy"):
             strictness.warn_or_refuse("OVERLAP_NOT_INHERITED", "overlap_policy", why)
-        if own.get("time_zone") and not when.get("time_zone") and when.get("every") is None:
-            strictness.warn("ZONE_NOT_INHERITED", "time_zone", why)
+        zone, default = own.get("time_zone"), dict(fields).get("time_zone", "UTC")
+        if zone and zone != default and not when.get("time_zone") and depends_on_zone(when):
+            # Inheriting the zone would move the runs of every schedule that is written again.
+            raise invalid_argument("time_zone", f"{why}, as {zone!r} or {default!r}")
         return fields, bool(encode(bool, when.get("immediately"), "immediately"))
 
     def _build_schedule(

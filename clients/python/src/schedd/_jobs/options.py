@@ -6,8 +6,8 @@ Most options are declared in `generated_options.py`. This module adds those that
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import timedelta
-from typing import Any, Literal, cast
+from datetime import datetime, timedelta
+from typing import Any, Literal, TypedDict, cast
 
 from schedd import models
 from schedd._durations import parse_duration
@@ -59,6 +59,17 @@ class When(ScheduleOptions, total=False):
     monthly: Monthly | None
     immediately: bool
     """Starts an extra run at once if the schedule is new. Only `job.schedule` takes it."""
+
+
+class ScheduleChanges(TypedDict, total=False):
+    """What `job.update_schedule` changes."""
+
+    arguments: Mapping[str, object]
+    """All arguments of later runs, and of the next attempts of unfinished ones. An attempt in
+    flight keeps the old arguments, and so does a run that has stored a step."""
+    time_zone: str
+    start_time: datetime
+    """The earliest possible time of a run."""
 
 
 class JobDefaults(TaskOptions, total=False):
@@ -158,6 +169,13 @@ def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
     if "monthly" in fields:
         fields.update(_convert_monthly(fields.pop("monthly"), fields.get("short_months")))
     return convert_fields(ScheduleFields, fields)
+
+
+def depends_on_zone(when: Mapping[str, Any]) -> bool:
+    """Only an interval that is not a whole number of days can mean the same in every zone."""
+    if when.get("every") is None or when.get("calendars"):
+        return True
+    return not _parse_durations(when)["every"] % timedelta(days=1)
 
 
 def _convert_monthly(monthly: object, short_months: object) -> dict[str, Any]:

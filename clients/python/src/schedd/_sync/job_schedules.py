@@ -6,9 +6,10 @@ name as their handler.
 """
 
 from collections.abc import Iterator, Sequence
+from datetime import datetime
 
 from schedd._sync.schedules import Schedules
-from schedd._errors import SchedulerError
+from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import ScheduleFields
 from schedd._jobs.strictness import Strictness
 from schedd._retries import escape_id
@@ -21,13 +22,16 @@ _FIRST_RUN = "schedd-first-run"
 
 
 class JobSchedules:
-    def __init__(self, schedules: Schedules, job: str, strictness: Strictness) -> None:
+    def __init__(
+        self, schedules: Schedules, job: str, queue: str, strictness: Strictness
+    ) -> None:
         self._schedules = schedules
         self._job = job
+        self._queue = queue
         self._strictness = strictness
 
     def apply(self, schedule_id: str, fields: ScheduleFields, immediately: bool) -> None:
-        # Other calls need no read, since the server warns when a schedule changes its job.
+        # Other calls need no read, since the server refuses to replace another job's schedule.
         if immediately or self._strictness.is_strict:
             before = self._read_and_check_owner(schedule_id)
             if immediately and (before is None or _lacks_first_run(before)):
@@ -38,21 +42,54 @@ class JobSchedules:
 
     def delete(self, schedule_id: str) -> None:
         self._read_and_check_owner(schedule_id)
-        self._schedules.delete(schedule_id, allow_missing=True)
+        path = self._schedules._path(schedule_id)
+        fields = {"allowMissing": True, "jobId": self._job, "jobQueue": self._queue}
+        try:
+            self._schedules._calls.write(path, fields, None, "DELETE")
+        except SchedulerError as error:
+            # A server of 0.12.0 does not check the owner, and names the field only in its words.
+            if 'there is no parameter "job' not in error.message:
+                raise
+            self._schedules.delete(schedule_id, allow_missing=True)
+
+    def update(self, schedule_id: str, changes: ScheduleFields, has_input: bool) -> None:
+        self._require_own(schedule_id)
+        self._schedules.update(schedule_id, update_pending_tasks=has_input, **changes)
+
+    def pause(self, schedule_id: str, reason: str | None, until: datetime | None) -> None:
+        self._require_own(schedule_id)
+        self._schedules.pause(schedule_id, reason=reason, until=until)
+
+    def resume(self, schedule_id: str, catch_up: bool) -> None:
+        self._require_own(schedule_id)
+        self._schedules.resume(schedule_id, catch_up=catch_up)
 
     def list(self, application: str, known_queues: Sequence[str]) -> Iterator[Schedule]:
-        queues = sorted({*known_queues, *self._read_queues(application)})
+        queues = sorted({*known_queues, *self._read_queues(application=application)})
         for one in self._schedules.list(target=self._job, queues=queues):
             # The filter also matches a webhook's host or a broker connection with the job's name.
             if _find_handler(one) == self._job and "schedd/declared" not in one.labels:
                 yield one
 
-    def _read_queues(self, application: str) -> Sequence[str]:
+    def _read_queues(self, **where: str) -> Sequence[str]:
         """Asks for the job's queues, which include those that a deploy has moved it out of."""
         calls = self._schedules._calls
         path = calls.path(f"jobs/{escape_id('name', self._job)}/queues")
-        answer = calls.read(path, {"application": application})
+        answer = calls.read(path, where)
         return tuple(answer.get("queues", ()))
+
+    def _require_own(self, schedule_id: str) -> None:
+        schedule = self._schedules.get(schedule_id)
+        if _find_handler(schedule) != self._job:
+            raise invalid_argument("schedule_id", _describe_owner(schedule))
+        queue = (schedule.task_template and schedule.task_template.queue) or "default"
+        if queue == self._queue:
+            return
+        # Either a deploy has moved the job, or another application has a job of the same name.
+        queues = self._read_queues(queue=queue)
+        if queues and self._queue not in queues:
+            why = f"the schedule {schedule_id} belongs to another application's job {self._job}"
+            raise invalid_argument("schedule_id", why)
 
     def _read_and_check_owner(self, schedule_id: str) -> Schedule | None:
         try:
@@ -61,10 +98,8 @@ class JobSchedules:
             if error.code != "SCHEDULE_NOT_FOUND":
                 raise
             return None
-        handler = _find_handler(schedule)
-        if handler != self._job:
-            owner = f"the job {handler}" if handler else "no job"
-            why = f"the schedule {schedule_id} belongs to {owner}; schedules() lists this job's own"
+        if _find_handler(schedule) != self._job:
+            why = _describe_owner(schedule)
             self._strictness.warn_or_refuse("FOREIGN_SCHEDULE", "schedule_id", why)
         return schedule
 
@@ -76,3 +111,10 @@ def _lacks_first_run(schedule: Schedule) -> bool:
 def _find_handler(schedule: Schedule) -> str:
     target = schedule.task_template.target if schedule.task_template else None
     return target.worker.handler if target and target.worker else ""
+
+
+def _describe_owner(schedule: Schedule) -> str:
+    handler = _find_handler(schedule)
+    owner = f"the job {handler}" if handler else "no job"
+    advice = "schedules() lists this job's own"
+    return f"the schedule {schedule.schedule_id} belongs to {owner}; {advice}"
