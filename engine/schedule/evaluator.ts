@@ -7,14 +7,20 @@
 //       next search continues from there.
 //   EVALUATOR-3. At most one occurrence per second: the earliest wins.
 
-import { type CalendarUse, closedDaysMax, DayRules } from './calendar-days.ts'
+import {
+  type CalendarUse,
+  closedDaysMax,
+  DayRules,
+  findInstantsOfWallTime,
+} from './calendar-days.ts'
 import { EarlierDays, type ListedTimes, type PinnedDays } from './earlier-days.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
 import { MovedTimes } from './moved-times.ts'
 import { RruleError } from './rrule-syntax.ts'
-import { type Rule, buildRules, type WallRule } from './spec-rules.ts'
+import { type Rule, buildRules, type RuleClock, ruleClocks, type WallRule } from './spec-rules.ts'
 import { checkSpec, type PlainSpec, SpecError } from './spec.ts'
 import { type Budget, createWallPattern, Exclusions, searchBudget } from './wall-times.ts'
+import type { Zone } from './zone.ts'
 
 /** Budget units for checking one day against the calendars. */
 const dayCost = 5
@@ -63,6 +69,15 @@ interface SearchWindow {
 /** How many excluded times an interval that counts from the end of a run may step over. */
 const completionTriesMax = 1_000
 
+/** What an evaluator is compiled from. */
+interface Source {
+  readonly spec: PlainSpec
+  readonly seed: string
+  readonly pins?: PinnedDays | undefined
+  /** If set, the evaluator has only the rules that follow this clock. */
+  readonly clock?: RuleClock
+}
+
 const noTimes: ReadonlySet<number> = new Set()
 
 export class Evaluator {
@@ -78,15 +93,22 @@ export class Evaluator {
   readonly hasFixedHours: boolean
   /** The latest possible time, or Infinity. */
   readonly endMs: number
+  /** The clocks that the rules follow. Stored offsets are in the order of `localClocks`. */
+  readonly clocks: readonly RuleClock[]
+  readonly localClocks: readonly RuleClock[]
+  private readonly anchorOffsetMs: number
+  private readonly prefersFirstPass: boolean
   private readonly rules: readonly Rule[]
   private readonly wallRules: readonly WallRule[]
   private readonly completions: PlainSpec['intervals']
   private readonly excludedMs: ReadonlySet<number>
   private readonly exclusions: Exclusions
   private readonly days: DayRules
-  /** These two are set only if a calendar moves times to earlier days. */
+  /** This is set only if a calendar moves times to earlier days. */
   private readonly earlier: EarlierDays | undefined
-  private readonly source: { readonly spec: PlainSpec; readonly seed: string } | undefined
+  /** To save memory, this is kept only if `withPins` or `restrictTo` may need it. */
+  private readonly source: Source | undefined
+  private parts: Partial<Record<RuleClock, Evaluator>> | undefined
   private readonly skipsGaps: boolean
   private readonly startMs: number
   private readonly untilMs: number
@@ -101,13 +123,21 @@ export class Evaluator {
   private older: Answer | undefined
 
   /** Use {@link compileSpec}. */
-  constructor(spec: PlainSpec, seed: string, pins?: PinnedDays) {
+  constructor(source: Source) {
+    const { spec, seed, pins, clock } = source
     const checked = checkSpec(spec, seed)
     const { zone } = checked
     const exclusions = new Exclusions(checked.excludeCron.map(createWallPattern))
     this.startMs = spec.startMs ?? 0
     this.anchorMs = spec.anchorMs ?? this.startMs
-    const { walls, others, isAnchored } = buildRules(spec, checked, exclusions)
+    const { isAnchored, originMs, ...all } = buildRules(spec, checked, exclusions)
+    const walls = all.walls.filter((rule) => clock === undefined || rule.clock === clock)
+    const others = clock === undefined || clock === 'ELAPSED' ? all.others : []
+    this.clocks = ruleClocks.filter(
+      (one) => walls.some((rule) => rule.clock === one) || (one === 'ELAPSED' && others.length > 0),
+    )
+    this.localClocks = this.clocks.filter((one) => one !== 'ELAPSED')
+    this.prefersFirstPass = spec.overlap === 'FIRST'
     this.isAnchored = isAnchored
     this.isShareable = ![...checked.cron, ...checked.excludeCron].some(({ isHashed }) => isHashed)
     this.hasFixedHours =
@@ -122,9 +152,14 @@ export class Evaluator {
     this.days = new DayRules(zone, listCalendarUses(spec))
     if (spec.calendars?.some(({ mode }) => mode === 'PREVIOUS_DAY')) {
       this.earlier = new EarlierDays(this.days, pins)
-      this.source = { spec, seed }
     }
+    this.source = this.earlier || this.clocks.length > 1 ? source : undefined
+    this.anchorOffsetMs = this.clocks.includes('ANCHORED') ? this.toLocal(originMs) - originMs : 0
     this.skipsGaps = spec.gap === 'SKIP' && walls.length > 0
+  }
+
+  get zone(): Zone {
+    return this.days.zone
   }
 
   /** Whether some of the times are counted from the end of a run. */
@@ -302,6 +337,27 @@ export class Evaluator {
     return this.days.toInstant(localMs / 1000)
   }
 
+  /** Returns what a local clock shows at an instant. ANCHORED shows UTC at the anchor. */
+  readClock(clock: RuleClock, timeMs: number): number {
+    return this.toLocal(timeMs) - (clock === 'ANCHORED' ? this.anchorOffsetMs : 0)
+  }
+
+  /** Finds when a local clock shows a reading. If it does so twice, the DST policy chooses. */
+  findReading(clock: RuleClock, readingMs: number): number {
+    const localMs = readingMs + (clock === 'ANCHORED' ? this.anchorOffsetMs : 0)
+    const instants = findInstantsOfWallTime(this.zone, localMs / 1000)
+    return instants.at(this.prefersFirstPass ? 0 : -1) as number
+  }
+
+  /** Returns an evaluator for the rules that follow one of `clocks`. */
+  restrictTo(clock: RuleClock): Evaluator {
+    const { source, clocks } = this
+    if (source === undefined || clocks.length === 1) return this
+    // The parts are kept, so that a search which has given up can continue (EVALUATOR-2).
+    this.parts ??= {}
+    return (this.parts[clock] ??= new Evaluator({ ...source, clock }))
+  }
+
   /** Whether a rule names a time after `afterMs` and up to `lastMs`, ignoring calendars. */
   listsBetween(afterMs: number, lastMs: number): boolean {
     return this.findNextListed(afterMs, this.createWindow(lastMs + 1, ruleBudget)) !== undefined
@@ -335,8 +391,8 @@ export class Evaluator {
   /** Returns an evaluator that respects the days which one schedule has pinned. */
   withPins(pins: PinnedDays | undefined): Evaluator {
     const { earlier, source } = this
-    if (pins === undefined || source === undefined || earlier?.agreesWith(pins)) return this
-    return new Evaluator(source.spec, source.seed, pins)
+    if (pins === undefined || source === undefined || earlier === undefined) return this
+    return earlier.agreesWith(pins) ? this : new Evaluator({ ...source, pins })
   }
 
   pinOccurrence(timeMs: number): PinnedDays | undefined {
@@ -500,7 +556,7 @@ export class Evaluator {
 /** Throws {@link SpecError}. `seed`, the schedule's id, determines the values of `H`. */
 export function compileSpec(spec: PlainSpec, seed: string): Evaluator {
   try {
-    return new Evaluator(spec, seed)
+    return new Evaluator({ spec, seed })
   } catch (error) {
     if (!(error instanceof RruleError)) throw error
     throw new SpecError([{ field: 'rrules', description: error.message }])
@@ -508,7 +564,10 @@ export function compileSpec(spec: PlainSpec, seed: string): Evaluator {
 }
 
 /** Excluded dates act as one more calendar, so they also stop a run that was moved onto them. */
-function listCalendarUses({ calendars = [], excludeDates = [] }: PlainSpec): readonly CalendarUse[] {
+function listCalendarUses({
+  calendars = [],
+  excludeDates = [],
+}: PlainSpec): readonly CalendarUse[] {
   if (excludeDates.length === 0) return calendars
   const calendar = { days: excludeDates, annualDays: [], weekdays: [] }
   return [...calendars, { mode: 'EXCLUDE', calendar }]

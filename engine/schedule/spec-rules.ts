@@ -8,6 +8,18 @@ import type { CheckedSpec, PlainInterval, PlainSpec } from './spec.ts'
 import { type Budget, createWallPattern, type Exclusions, WallTimes } from './wall-times.ts'
 import { ZonedRule } from './zoned-rule.ts'
 
+/**
+ * The clock that a rule follows, which decides how new time zone rules move its times:
+ *
+ * - LOCAL: The rule names local times, as `0 9 * * *` does.
+ * - ANCHORED: It repeats the local time of its anchor, as an interval of days does. The anchor is an
+ *   instant, so the times move only as far as their offset changes more than the anchor's.
+ * - ELAPSED: Its times are instants. A cron expression for every hour counts as such too, since it
+ *   must not stop for an hour (DST-2), and so does every rule in UTC.
+ */
+export const ruleClocks = ['LOCAL', 'ANCHORED', 'ELAPSED'] as const
+export type RuleClock = (typeof ruleClocks)[number]
+
 export interface Rule {
   /**
    * Returns the first time in [fromMs, untilMs), if any. The result is invalid if the budget runs
@@ -18,6 +30,7 @@ export interface Rule {
 
 /** A rule that DST changes affect. */
 export interface WallRule extends Rule {
+  readonly clock: RuleClock
   skippedInGaps(fromMs: number, untilMs: number, budget: Budget): number[]
   /**
    * Returns whether the rule fires at this time only because a DST gap has shifted a wall time
@@ -31,6 +44,8 @@ interface Rules {
   readonly others: readonly Rule[]
   /** Some times of the spec depend on its `anchorMs`. */
   readonly isAnchored: boolean
+  /** The instant whose local time the ANCHORED rules repeat. */
+  readonly originMs: number
 }
 
 const dayMs = daySeconds * 1000
@@ -43,11 +58,16 @@ export function buildRules(
   const { gap, overlap } = spec
   const anchorMs = spec.anchorMs ?? spec.startMs ?? 0
   const policies = { zone, gap, overlap, exclusions }
+  const inZone = (clock: RuleClock): RuleClock => (zone.name === 'UTC' ? 'ELAPSED' : clock)
   const zoned = cron.map((fields) => {
     const walls = new WallTimes(createWallPattern(fields), exclusions)
-    return new ZonedRule({ ...policies, walls, isFixed: !fields.hourIsWild })
+    const rule = new ZonedRule({ ...policies, walls, isFixed: !fields.hourIsWild })
+    return inMilliseconds(rule, inZone(fields.hours.length === 24 ? 'ELAPSED' : 'LOCAL'))
   })
-  const recurring = rrules.map((rule) => new RruleRule({ ...policies, rule, anchorMs }))
+  const recurring = rrules.map((rule) => {
+    const clock = inZone(rule.hours.length > 0 ? 'LOCAL' : 'ANCHORED')
+    return inMilliseconds(new RruleRule({ ...policies, rule, anchorMs }), clock)
+  })
   const intervals = spec.intervals.filter(({ anchor }) => anchor !== 'COMPLETION')
   const countsDays = ({ everyMs }: PlainInterval): boolean =>
     spec.localDays === true && everyMs % dayMs === 0 && zone.name !== 'UTC'
@@ -56,13 +76,12 @@ export function buildRules(
     // Follow the wall clock from the first time on. Otherwise DST would shift the local time of
     // day.
     const { everyMs } = interval
-    const originMs = computeOriginMs(interval, anchorMs)
-    const firstMs = originMs + Math.ceil((anchorMs - originMs) / everyMs) * everyMs
+    const firstMs = computeFirstMs(interval, anchorMs)
     const first = Math.floor(firstMs / 1000)
     const wall = first + zone.at(first).offset
     const walls = createWholeDaySource({ every: everyMs / 1000, origin: wall }, exclusions)
     const rule = new ZonedRule({ ...policies, walls, isFixed: true })
-    return inMilliseconds(rule, firstMs - first * 1000)
+    return inMilliseconds(rule, 'ANCHORED', firstMs - first * 1000)
   })
   const fixed = intervals
     .filter((interval) => !countsDays(interval))
@@ -71,8 +90,10 @@ export function buildRules(
       return new IntervalRule(distance, { zone, exclusions })
     })
   return {
-    walls: [...[...zoned, ...recurring].map((rule) => inMilliseconds(rule, 0)), ...days],
-    others: [...fixed, new ListRule(spec.times, { zone, exclusions })],
+    walls: [...zoned, ...recurring, ...days],
+    others:
+      spec.times.length > 0 ? [...fixed, new ListRule(spec.times, { zone, exclusions })] : fixed,
+    originMs: daily[0] === undefined ? anchorMs : computeFirstMs(daily[0], anchorMs),
     isAnchored:
       rrules.length + daily.length > 0 || spec.intervals.some(({ anchor }) => anchor !== 'EPOCH'),
   }
@@ -82,11 +103,17 @@ function computeOriginMs({ anchor, phaseMs }: PlainInterval, anchorMs: number): 
   return (anchor === 'START' ? anchorMs : 0) + phaseMs
 }
 
+function computeFirstMs(interval: PlainInterval, anchorMs: number): number {
+  const originMs = computeOriginMs(interval, anchorMs)
+  return originMs + Math.ceil((anchorMs - originMs) / interval.everyMs) * interval.everyMs
+}
+
 /** Adapts a rule that works in seconds, adding `laterMs` to each of its times. */
-function inMilliseconds(rule: ZonedRule | RruleRule, laterMs: number): WallRule {
+function inMilliseconds(rule: ZonedRule | RruleRule, clock: RuleClock, laterMs = 0): WallRule {
   const secondOf = (timeMs: number): number => Math.ceil((timeMs - laterMs) / 1000)
   const timeOf = (second: number): number => second * 1000 + laterMs
   return {
+    clock,
     next: (fromMs, untilMs, budget) => {
       const found = rule.next(secondOf(fromMs), secondOf(untilMs), budget)
       return found === undefined ? undefined : timeOf(found)

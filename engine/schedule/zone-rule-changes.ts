@@ -1,9 +1,9 @@
-// Recognizes times that an upgrade has moved. A schedule stores the instants of its last and its
-// planned occurrence, but not the time zone rules that produced them. If a release brings other
-// rules, the same local times fall on other instants, and a new search for the next time could pass
-// over the planned occurrence or find the last one again.
-//   SCHEDULE-26. If new rules move all of a schedule's times by an hour, its planned occurrence is
-//       not dropped and its last one is not repeated.
+// Recognizes times that an upgrade has moved, in a schedule that has no stored offsets to tell
+// (timeline.ts), such as one that was planned below feature level 17. If a release brings other time
+// zone rules, the same local times fall on other instants, and a new search for the next time could
+// pass over the planned occurrence or find the last one again.
+//   SCHEDULE-30. If new rules move all times of such a schedule by an hour, its planned occurrence
+//       is not dropped and its last one is not repeated.
 //
 // The shift can only be inferred, so the answer is "no" in doubt. For example, with times that are
 // two hours apart, an hour earlier looks like an hour later. docs/reference/schedule-rules.md lists

@@ -209,7 +209,8 @@ function planCatchUpRuns(schedule: ScheduleRecord, times: ScheduleTimes, moment:
     looks += planned.looks
     runs.push(...planned.step.items.filter((item) => item.type === 'run'))
     nextNominalMs = planned.step.nextNominalMs
-    life = { ...life, settledMs: planned.step.settledMs, backlog: planned.step.backlog }
+    const { settledMs, backlog, zoneOffsets } = planned.step
+    life = { ...life, settledMs, backlog, zoneOffsets }
   }
   return runs
 }

@@ -6,6 +6,7 @@ import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { withoutInputForm } from '#engine/kernel/input-form'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
+import { Timeline } from '#engine/schedule/index'
 import { decodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { specToWire } from '#engine/shard/codec/task-spec'
 import type { ScheduleRecord } from '#machine'
@@ -94,7 +95,8 @@ export async function planCreation(
   const { key } = name
   const nowMs = context.clock.wallMs()
   const checked = await checkSchedule(context, { ...name, nowMs }, given, call)
-  const first = staysCompleted(context, given) ? never : findFirstTime(checked, nowMs)
+  const timeline = Timeline.begin(checked.times.evaluator)
+  const first = staysCompleted(context, given) ? never : findFirstTime(timeline, nowMs)
   // Reject a schedule without a future time, unless it already exists. This call may be a retry
   // that arrives after the schedule's only time has passed.
   if (!first && (await tryReadSchedule(context, name, call)) === undefined) throw neverRunsError()

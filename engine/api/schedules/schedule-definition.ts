@@ -5,9 +5,9 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { invalid } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import { tzdataVersion } from '#engine/schedule/index'
+import { type Timeline, tzdataVersion } from '#engine/schedule/index'
 import { encodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedule-spec'
-import type { Command } from '#machine'
+import type { Command, ZoneOffsets } from '#machine'
 import { apiLimits } from '#proto'
 import type { ShardContext } from '../request/context.ts'
 import type { Located } from '../request/shard-calls.ts'
@@ -25,6 +25,7 @@ import { scheduleWarnings } from './schedule-warnings.ts'
 interface FirstTime {
   readonly nextNominalMs: number
   readonly awaitsEnd: boolean
+  readonly zoneOffsets?: readonly ZoneOffsets[] | undefined
 }
 
 /** The `FirstTime` of a schedule that will not run again. */
@@ -32,18 +33,20 @@ export const never: FirstTime = { nextNominalMs: 0, awaitsEnd: false }
 
 /** Finds the first scheduled time after `settledMs`, if there is one. */
 export function findFirstTime(
-  checked: CheckedSchedule,
+  timeline: Timeline,
   settledMs: number,
   { isRunning, lastEndMs } = { isRunning: false, lastEndMs: 0 },
 ): FirstTime | undefined {
-  const { evaluator } = checked.times
-  const { timeMs, isComplete, searchedMs } = evaluator.search(settledMs)
+  const { evaluator } = timeline
+  const { timeMs, isComplete, searchedMs } = timeline.search(settledMs)
   const awaitsEnd = evaluator.followsRuns && isRunning
   const followsEnd = evaluator.followsRuns && !isRunning
   const countedMs = followsEnd ? evaluator.nextAfterEnd(lastEndMs, settledMs) : undefined
   const nextMs = Math.min(timeMs ?? Infinity, countedMs ?? Infinity)
-  if (nextMs !== Infinity) return { nextNominalMs: nextMs, awaitsEnd }
-  if (awaitsEnd) return { nextNominalMs: 0, awaitsEnd }
+  if (nextMs !== Infinity || awaitsEnd) {
+    const nextNominalMs = nextMs === Infinity ? 0 : nextMs
+    return { nextNominalMs, awaitsEnd, zoneOffsets: timeline.findOffsets(settledMs, nextNominalMs) }
+  }
   if (isComplete) return undefined
   const until = new Date(searchedMs).toISOString()
   throw invalid(

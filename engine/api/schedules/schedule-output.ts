@@ -4,7 +4,7 @@ import { withoutInputForm } from '#engine/kernel/input-form'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { tzdataVersion } from '#engine/schedule/index'
-import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
+import { resumeTimeline, type ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import { decodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { specToWire } from '#engine/shard/codec/task-spec'
 import { formatEtag, visibleState } from '#engine/shard/task-output'
@@ -134,9 +134,15 @@ function nextTimes(schedule: ScheduleRecord, view: ScheduleView): number[] {
   }
   const next = findNextRunnableMs(schedule, times)
   if (next === 0) return []
-  // The preview omits a time that is relative to the end of the previous run, so prepend it.
-  const listed = times.evaluator.preview(next, count)
-  return listed[0] === next ? listed : [next, ...listed].slice(0, count)
+  // The timeline omits a time that is relative to the end of the previous run, so start with it.
+  const timeline = resumeTimeline(times.evaluator, schedule, Infinity)
+  const listed = [next]
+  while (listed.length < count) {
+    const timeMs = timeline.next(listed.at(-1) as number)
+    if (timeMs === undefined) break
+    listed.push(timeMs)
+  }
+  return listed
 }
 
 /**
@@ -149,9 +155,12 @@ export function findNextRunnableMs(
 ): number {
   let nextMs = schedule.nextNominalMs
   if (times === undefined || times.evaluator.followsRuns) return nextMs
+  // The leader corrects a time from other zone rules only when it is due, so look ahead to that.
+  const timeline = resumeTimeline(times.evaluator, schedule, Infinity)
+  if (timeline.isShifted && nextMs !== 0) nextMs = timeline.next(nextMs - 1) ?? 0
   for (const { fromMs, untilMs } of lifeOf(schedule).pauses) {
     const isOfPause = nextMs !== 0 && nextMs >= fromMs && nextMs < untilMs
-    if (isOfPause) nextMs = times.evaluator.next(untilMs - 1) ?? 0
+    if (isOfPause) nextMs = timeline.next(untilMs - 1) ?? 0
   }
   return nextMs
 }

@@ -24,8 +24,8 @@ export function findUnsettledPosition(
   nowMs: number,
 ) {
   if (!isDue(step ?? schedule, nowMs)) return undefined
-  const { settledMs, awaitsEnd } = step ?? lifeOf(schedule)
-  return { nextNominalMs: (step ?? schedule).nextNominalMs, awaitsEnd, settledMs }
+  const { settledMs, awaitsEnd, zoneOffsets } = step ?? lifeOf(schedule)
+  return { nextNominalMs: (step ?? schedule).nextNominalMs, awaitsEnd, settledMs, zoneOffsets }
 }
 
 export function isDue({ nextNominalMs }: ScheduleRecord | ScheduleStep, nowMs: number): boolean {

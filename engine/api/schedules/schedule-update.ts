@@ -161,7 +161,7 @@ async function tryUpdate(
     hasSameTimes: isSameSpec,
     nowMs,
   })
-  const { settledMs, lastOccurrence, keptNextMs } = continuation
+  const { settledMs, lastOccurrence, keptNextMs, timeline } = continuation
   const warnings = [
     ...collectWarnings(key, checked, subject.nowMs),
     ...warnOfCalendars(context, read.namespace, checked.times),
@@ -183,8 +183,14 @@ async function tryUpdate(
     lastEndMs,
   }
   const kept =
-    keptNextMs === undefined ? undefined : { nextNominalMs: keptNextMs, awaitsEnd: false }
-  const first = open ?? (completes ? never : (kept ?? findFirstTime(checked, settledMs, runs)))
+    keptNextMs === undefined
+      ? undefined
+      : {
+          nextNominalMs: keptNextMs,
+          awaitsEnd: false,
+          zoneOffsets: timeline.keepOffsets(settledMs),
+        }
+  const first = open ?? (completes ? never : (kept ?? findFirstTime(timeline, settledMs, runs)))
   // An ended schedule can still be updated, but a changed spec must have a time in the future.
   if (first === undefined && !isSameSpec) throw neverRunsError()
   const excluded = settleExcludedTimes(

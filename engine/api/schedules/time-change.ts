@@ -6,9 +6,14 @@
 //   SCHEDULE-18. If any other update gives a period (such as a day) a second run or no run, the
 //       response has a warning that names the run.
 
-import { comparePeriods, type Evaluator, mustKeepPlannedTime } from '#engine/schedule/index'
+import {
+  comparePeriods,
+  type Evaluator,
+  mustKeepPlannedTime,
+  type Timeline,
+} from '#engine/schedule/index'
 import { planStep } from '#engine/leader/schedules/occurrence-plan'
-import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
+import { resumeTimeline, type ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import {
   idOf,
   type LastOccurrence,
@@ -37,6 +42,8 @@ export interface Continuation {
   readonly lastOccurrence?: LastOccurrence | undefined
   /** If set, the schedule keeps this next time regardless of the new definition. */
   readonly keptNextMs?: number
+  /** The times of the new definition. */
+  readonly timeline: Timeline
   readonly warnings: readonly Warning[]
 }
 
@@ -47,55 +54,66 @@ export function planContinuation(change: TimeChange): Continuation {
   const { schedule, step, hasSameTimes } = change
   const before = change.before?.evaluator
   const after = change.after.times.evaluator
-  const last = findLastOccurrence(change)
-  const plannedMs = (step ?? schedule).nextNominalMs
+  const old = resumeTimeline(before ?? after, schedule, change.nowMs, step)
+  const timeline = hasSameTimes ? old.withEvaluator(after) : old.withDefinition(after)
+  const last = findLastOccurrence(change, old)
+  // The two differ if the zone's rules have changed since the time was stored (SCHEDULE-26).
+  const storedMs = (step ?? schedule).nextNominalMs
+  const { plannedMs } = old
   const lastOccurrence = hasSameTimes ? undefined : last
   // After a move to a zone further west, the settled time is in the future. Later updates must not
   // move it back.
+  // A timeline that new zone rules have shifted keeps its local times by itself.
   const settledMs =
-    lastOccurrence === undefined
+    lastOccurrence === undefined || timeline.isShifted
       ? Math.max(change.nowMs, (step ?? lifeOf(schedule)).settledMs)
       : continueInLocalTime(change, last, plannedMs)
-  const nextMs = after.next(settledMs)
-  const plain = { settledMs, lastOccurrence, warnings: [] }
+  const foundMs = timeline.next(settledMs)
+  const plain = { settledMs, lastOccurrence, timeline, warnings: [] }
+  const kept = { ...plain, keptNextMs: storedMs }
   // A calendar may just have closed the planned day, and only a step can then save that run.
-  if (hasSameTimes && after.movesEarlier && plannedMs > change.nowMs) {
-    return { ...plain, keptNextMs: plannedMs }
+  const canKeep = hasSameTimes && storedMs > change.nowMs
+  if (canKeep && after.movesEarlier) return kept
+  // Without stored offsets, a change of the zone's rules can only be inferred (SCHEDULE-30).
+  const replanning = { lastMs: last.nominalMs, plannedMs, foundMs }
+  if (canKeep && !old.hasOffsets && mustKeepPlannedTime(after, replanning)) return kept
+  if (before === undefined || foundMs === undefined) return plain
+  if (foundMs <= change.nowMs) {
+    return { ...plain, warnings: checkCatchUp(change, before, settledMs, last.nominalMs) }
   }
-  // An upgrade may have changed the zone's rules since these times were stored (SCHEDULE-26).
-  const replanning = { lastMs: last.nominalMs, plannedMs, foundMs: nextMs }
-  if (hasSameTimes && plannedMs > change.nowMs && mustKeepPlannedTime(after, replanning)) {
-    return { ...plain, keptNextMs: plannedMs }
-  }
-  if (before === undefined || nextMs === undefined) return plain
-  if (nextMs <= change.nowMs) return { ...plain, warnings: checkCatchUp(change, before, settledMs) }
-  if (hasSameTimes && plannedMs <= change.nowMs) return plain
+  if (hasSameTimes && !canKeep) return plain
+  const nextMs = timeline.undelay(foundMs)
   // If a day was closed after its run, that run reappears on a later day, which may be far enough
   // away to look like another period.
   if (hasSameTimes && after.movesLater && nextMs < plannedMs && last.nominalMs !== 0) {
-    if (!after.listsBetween(last.nominalMs, nextMs)) return { ...plain, keptNextMs: plannedMs }
+    const lastMs = Math.max(last.nominalMs, old.isShifted ? after.fromLocal(last.localMs) : 0)
+    if (!after.listsBetween(lastMs, nextMs)) return kept
   }
 
-  const effect = comparePeriods({ before, after, last, plannedMs, nextMs })
+  // New rules can change which of the old definition's times is next, and the update is not to blame.
+  const isReordered = old.isShifted && !(hasSameTimes && after.movesLater)
+  const oldNextMs = isReordered ? old.undelay(old.next(change.nowMs) ?? 0) : plannedMs
+  const effect = comparePeriods({ before, after, last, plannedMs: oldNextMs, nextMs })
   if (effect === undefined) return plain
   // The spec is the same, so only a calendar has changed. Replanning with the calendar's new days
   // would repeat or lose a run that it had moved to another day.
-  if (hasSameTimes && after.movesLater) return { ...plain, keptNextMs: plannedMs }
+  if (hasSameTimes && after.movesLater) return kept
   const warning =
     effect === 'REPEATED'
-      ? warnOfRepeat(schedule, last.nominalMs, nextMs)
-      : warnOfDrop(schedule, plannedMs, `the next run is at ${new Date(nextMs).toISOString()}`)
+      ? warnOfRepeat(schedule, last.nominalMs, foundMs)
+      : warnOfDrop(schedule, plannedMs, `the next run is at ${new Date(foundMs).toISOString()}`)
   return { ...plain, warnings: [warning] }
 }
 
-function findLastOccurrence({ schedule, step, before, after }: TimeChange): LastOccurrence {
+function findLastOccurrence({ schedule, step }: TimeChange, old: Timeline): LastOccurrence {
   const item = step?.items.at(-1)
   const nominalMs = item?.type === 'run' ? item.nominalMs : (item?.lastMs ?? schedule.lastNominalMs)
   // If the zone has changed before, only the record knows the local time of that occurrence.
   const known = lifeOf(schedule).lastOccurrence
   if (known?.nominalMs === nominalMs) return known
-  const { evaluator } = before ?? after.times
-  return { nominalMs, localMs: nominalMs === 0 ? 0 : evaluator.toLocal(nominalMs) }
+  const isSettledTime = nominalMs === (step ?? lifeOf(schedule)).settledMs
+  const timeMs = isSettledTime ? old.lastMs : nominalMs
+  return { nominalMs, localMs: nominalMs === 0 ? 0 : old.evaluator.toLocal(timeMs) }
 }
 
 /**
@@ -119,10 +137,19 @@ function continueInLocalTime(change: TimeChange, last: LastOccurrence, plannedMs
 }
 
 /** Simulates the leader's catch-up, and warns of the first jumped-over time that will not run. */
-function checkCatchUp(change: TimeChange, before: Evaluator, settledMs: number): Warning[] {
+function checkCatchUp(
+  change: TimeChange,
+  before: Evaluator,
+  settledMs: number,
+  lastMs: number,
+): Warning[] {
   const { schedule, after, nowMs } = change
   const life = { ...lifeOf(schedule), policy: after.policy, settledMs, backlog: undefined }
-  const moved = { ...schedule, nextNominalMs: settledMs + 1, life: { ...life, pauses: [] } }
+  const moved = {
+    ...schedule,
+    nextNominalMs: settledMs + 1,
+    life: { ...life, pauses: [], zoneOffsets: undefined },
+  }
   const bounds = { nowMs, runsMax: passedTimesMax, looksMax: 100 * passedTimesMax }
   const { items } = planStep(moved, after.times, { ...bounds, allowsOwedRuns: true }).step
   const { startDeadlineMs } = after.template
@@ -130,7 +157,6 @@ function checkCatchUp(change: TimeChange, before: Evaluator, settledMs: number):
     warnOfDrop(schedule, timeMs, `its local time has passed in the new zone, and ${why}`),
   ]
   // The last run may stem from a definition that is older than `before`.
-  const lastMs = findLastOccurrence(change).nominalMs
   const isTaken = (timeMs: number): boolean =>
     timeMs === lastMs || (timeMs > schedule.createdAtMs && before.occursAt(timeMs))
   for (const item of items) {

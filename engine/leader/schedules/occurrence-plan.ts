@@ -11,7 +11,7 @@
 //   SCHEDULE-11. A calendar change affects only future times. Past times were decided under the old
 //       calendar and do not run because of the change.
 
-import { type Evaluator, mustKeepPlannedTime } from '#engine/schedule/index'
+import { type Evaluator, mustKeepPlannedTime, type Timeline } from '#engine/schedule/index'
 import {
   type Backlog,
   computeMoveDaysMax,
@@ -25,7 +25,7 @@ import {
 } from '#machine'
 import { apiLimits } from '#proto/limits'
 import { findNewestTimes } from './newest-times.ts'
-import type { ScheduleTimes } from './schedule-times.ts'
+import { resumeTimeline, type ScheduleTimes } from './schedule-times.ts'
 
 export const stepLimits = {
   /** The maximum number of times that one step evaluates. */
@@ -114,10 +114,11 @@ class StepPlanner {
   private readonly bounds: StepBounds
   private readonly items: StepItem[] = []
   private series: SkipSeries | undefined
-  private evaluator: Evaluator
+  private timeline: Timeline
   private pinnedDays: PinnedDays | undefined
-  /** A due time that stays although the evaluator no longer lists it (SCHEDULE-11, SCHEDULE-26). */
+  /** A due time that stays although the evaluator no longer lists it (SCHEDULE-11, SCHEDULE-30). */
   private keptMs: number | undefined
+  private hasDecided = false
   private runs = 0
   private looks = 0
   private settledMs: number
@@ -129,10 +130,15 @@ class StepPlanner {
     this.schedule = schedule
     this.life = lifeOf(schedule)
     this.times = times
-    this.evaluator = times.evaluator.withPins(this.life.pinnedDays)
+    const evaluator = times.evaluator.withPins(this.life.pinnedDays)
+    this.timeline = resumeTimeline(evaluator, schedule, bounds.nowMs)
     this.bounds = bounds
     this.settledMs = this.life.settledMs
     this.backlog = this.life.backlog
+  }
+
+  private get evaluator(): Evaluator {
+    return this.timeline.evaluator
   }
 
   plan(): PlannedStep {
@@ -145,7 +151,7 @@ class StepPlanner {
       if (this.runs >= runsMax || this.looks >= looksMax) break
       if (!this.skipExcluded(timeMs)) break
       this.decide(timeMs)
-      this.pinnedDays = this.evaluator.pinOccurrence(timeMs)
+      this.pinnedDays = this.evaluator.pinOccurrence(this.timeline.undelay(timeMs))
       this.settledMs = Math.max(this.settledMs, timeMs)
       timeMs = this.findNextTime(timeMs)
     }
@@ -159,7 +165,7 @@ class StepPlanner {
     const { lookAtMs, isExhausted } = this.life
     const isDue = [plannedMs, lookAtMs].some((ms) => ms !== 0 && ms <= nowMs)
     if (isDue || isExhausted || this.evaluator.movesLater) return undefined
-    this.keepStrandedRun(plannedMs)
+    this.keepStrandedRun()
     const timeMs = this.findNextTime(Math.max(this.settledMs, nowMs))
     if ((timeMs === plannedMs && !this.pinnedDays) || this.mayHaveRun(timeMs)) return undefined
     if (this.isMisledByNewRules(timeMs || undefined)) return undefined
@@ -167,7 +173,7 @@ class StepPlanner {
     if (this.settledMs === 0) this.settledMs = this.schedule.createdAtMs
     if (!this.skipExcluded(nowMs + 1)) {
       this.lookAtMs = lookAtMs
-      return this.buildStep(plannedMs)
+      return this.buildStep(plannedMs, { keepsNextTime: true })
     }
     this.settledMs = Math.max(this.settledMs, nowMs)
     // The calendar excludes all remaining times. That change may be reverted, so check again at the
@@ -180,20 +186,22 @@ class StepPlanner {
     if (this.life.isExhausted) return undefined
     const { settledMs, awaitsEnd, lookAtMs } = earlier ?? this.life
     const { nextNominalMs } = earlier ?? this.schedule
+    this.timeline = resumeTimeline(this.evaluator, this.schedule, this.bounds.nowMs, earlier)
     this.items.push(...(earlier?.items ?? []))
     this.settledMs = settledMs || this.schedule.createdAtMs
     this.pinnedDays = earlier?.pinnedDays
     this.awaitsEnd = awaitsEnd
     this.lookAtMs = lookAtMs
     this.skipExcluded(Math.min(this.bounds.nowMs + 1, nextNominalMs || Infinity))
-    return this.looks === 0 ? undefined : this.buildStep(nextNominalMs)
+    return this.looks === 0 ? undefined : this.buildStep(nextNominalMs, { keepsNextTime: true })
   }
 
   /**
    * Returns whether `timeMs` may be the last run again. If the time zone's rules have changed since
-   * that run, the same occurrence can reappear before the planned time.
+   * that run, the same occurrence can reappear before the planned time, unless offsets are stored.
    */
   private mayHaveRun(timeMs: number): boolean {
+    if (this.timeline.hasOffsets) return false
     const { evaluator } = this
     const { nextNominalMs, lastNominalMs } = this.schedule
     const isEarlier = timeMs !== 0 && (nextNominalMs === 0 || timeMs < nextNominalMs)
@@ -204,19 +212,23 @@ class StepPlanner {
     return !evaluator.isListed(lastNominalMs)
   }
 
-  /** Returns whether going on at `foundMs` would drop or repeat a run (SCHEDULE-26). */
+  /** Returns whether going on at `foundMs` would drop or repeat a run (SCHEDULE-30). */
   private isMisledByNewRules(foundMs: number | undefined): boolean {
+    if (this.timeline.hasOffsets) return false
     const { lastNominalMs: lastMs, nextNominalMs: plannedMs } = this.schedule
     return mustKeepPlannedTime(this.evaluator, { lastMs, plannedMs, foundMs })
   }
 
   /** Keeps a run on a newly closed day, if the working day before it has passed (CALENDAR-2). */
-  private keepStrandedRun(plannedMs: number): void {
-    this.pinnedDays = this.evaluator.pinStrandedRun(plannedMs, this.settledMs, this.bounds.nowMs)
-    this.evaluator = this.evaluator.withPins(this.pinnedDays)
+  private keepStrandedRun(): void {
+    const { evaluator, plannedMs, settledMs, shiftedFromMs } = this.timeline
+    // New zone rules can put a pending time before the planned one. It still runs, so it is not stranded.
+    const passedMs = Math.min(this.bounds.nowMs, shiftedFromMs - 1)
+    this.pinnedDays = evaluator.pinStrandedRun(plannedMs, settledMs, passedMs)
+    this.timeline = this.timeline.withEvaluator(evaluator.withPins(this.pinnedDays))
   }
 
-  private buildStep(timeMs: number): PlannedStep {
+  private buildStep(timeMs: number, { keepsNextTime = false } = {}): PlannedStep {
     this.closeSeries()
     const isPast = this.backlog !== undefined && (timeMs === 0 || timeMs > this.backlog.untilMs)
     const { version, nextNominalMs } = this.schedule
@@ -232,26 +244,40 @@ class StepPlanner {
       backlog: isPast ? undefined : this.backlog,
     }
     const { pinnedDays, looks } = this
-    return { step: pinnedDays ? { ...step, pinnedDays } : step, looks }
+    const pinned = pinnedDays ? { ...step, pinnedDays } : step
+    const zoneOffsets = this.findOffsets(timeMs, keepsNextTime)
+    return { step: zoneOffsets ? { ...pinned, zoneOffsets } : pinned, looks }
+  }
+
+  private findOffsets(nextMs: number, keepsNextTime: boolean): ScheduleStep['zoneOffsets'] {
+    const { timeline, settledMs } = this
+    if (keepsNextTime) return timeline.keepOffsets(settledMs)
+    // A schedule without offsets gets them with its next occurrence. Until then its settled time may
+    // stem from other rules, and today's offset would deny that.
+    const isKnown = timeline.hasOffsets || this.hasDecided
+    return isKnown ? timeline.findOffsets(settledMs, nextMs) : undefined
   }
 
   /**
    * Re-evaluates a due time, since time zone rules or calendars may have changed after it was
-   * stored. The search starts halfway between the previous occurrence and this one. Otherwise the
-   * previous occurrence, which ran under the old rules, could run again at its new time. If this
-   * occurrence has moved to a time before that search, it keeps its stored time (SCHEDULE-26).
+   * stored. The search starts halfway between the previous occurrence and this one. Otherwise, in a
+   * schedule without offsets, the previous occurrence could run again at its new time. If this
+   * occurrence has moved to a time before that search, it keeps its stored time (SCHEDULE-30).
    */
   private reevaluateDueTime(timeMs: number): number {
-    this.keepStrandedRun(timeMs)
-    const { evaluator } = this
-    if (evaluator.followsRuns) return timeMs
+    this.keepStrandedRun()
+    const { evaluator, timeline } = this
+    if (evaluator.followsRuns)
+      return timeline.isShifted ? this.findNextTime(this.settledMs) : timeMs
     // An older version stored no settled time for a schedule that has never run.
     const beforeMs = this.settledMs === 0 ? this.schedule.createdAtMs : this.settledMs
     const middleMs = beforeMs + Math.floor((timeMs - beforeMs) / 2)
     // With PREVIOUS_DAY, the times of all days before the planned one are covered already.
-    const dayBeforeMs = evaluator.movesEarlier ? evaluator.findStartOfDay(timeMs) - 1 : 0
+    const dayBeforeMs = evaluator.movesEarlier
+      ? evaluator.findStartOfDay(timeline.plannedMs) - 1
+      : 0
     const afterMs = dayBeforeMs > beforeMs ? dayBeforeMs : Math.min(middleMs, timeMs - 1)
-    const { timeMs: currentMs, isComplete } = evaluator.search(afterMs)
+    const { timeMs: currentMs, isComplete } = timeline.search(afterMs)
     if (!isComplete || currentMs === timeMs) return timeMs
     if (this.isMisledByNewRules(currentMs)) {
       // An earlier time is the last occurrence again.
@@ -259,35 +285,36 @@ class StepPlanner {
       this.keptMs = timeMs
       return timeMs
     }
-    return (evaluator.movesLater ? this.keepMovedRun(timeMs, currentMs, beforeMs) : currentMs) ?? 0
+    return (evaluator.movesLater ? this.keepMovedRun(currentMs) : currentMs) ?? 0
   }
 
   /**
    * Corrects the next time after a change to a calendar that moves runs off excluded days, so that
    * no run is repeated or lost (SCHEDULE-11).
    */
-  private keepMovedRun(
-    plannedMs: number,
-    currentMs: number | undefined,
-    settledMs: number,
-  ): number | undefined {
-    const { evaluator } = this
-    let timeMs = currentMs ?? Infinity
+  private keepMovedRun(currentMs: number | undefined): number | undefined {
+    const { evaluator, timeline } = this
+    const { plannedMs } = timeline
+    const foundMs = currentMs === undefined ? Infinity : timeline.undelay(currentMs)
+    let timeMs = foundMs
     // If a day was excluded after its run took place, that run reappears on a later day. Skip it.
-    while (timeMs < plannedMs && !evaluator.listsBetween(settledMs, timeMs)) {
+    while (timeMs < plannedMs && !timeline.listsUpTo(timeMs)) {
       timeMs = evaluator.next(timeMs) ?? Infinity
     }
     // If a day was allowed again after its run had been moved off it, that run now seems to lie in
     // the past. Keep it at its moved time.
     if (timeMs > plannedMs) timeMs = Math.min(timeMs, evaluator.placeMovedRun(plannedMs) ?? timeMs)
+    if (timeMs === foundMs) return currentMs
     if (timeMs === Infinity) return undefined
-    if (!evaluator.occursAt(timeMs)) this.keptMs = timeMs
-    return timeMs
+    const runMs = timeline.delayIfPassed(timeMs)
+    if (!evaluator.occursAt(timeMs)) this.keptMs = runMs
+    return runMs
   }
 
   /** Decides whether one due occurrence runs or is skipped. */
   private decide(timeMs: number): void {
     this.looks += 1
+    this.hasDecided = true
     if (this.isPaused(timeMs)) {
       this.skip(timeMs, 'PAUSED', false)
       return
@@ -300,13 +327,16 @@ class StepPlanner {
     this.closeSeries()
     this.runs += 1
     const isMissed = backlog !== undefined && timeMs < backlog.missedUntilMs
+    // The listed times of a delayed run can be the instants that its predecessor had under the old
+    // rules, and the state machine would then drop it as a repetition (SCHEDULE-21).
+    const namesTimes = this.evaluator.movesRuns && this.timeline.undelay(timeMs) === timeMs
     this.items.push({
       type: 'run',
       nominalMs: timeMs,
       fireAtMs: timeMs + this.times.jitterMs(timeMs),
       source: isMissed ? 'CATCHUP' : 'SCHEDULE',
       ...(backlog !== undefined && this.owesRuns ? { isOwed: true } : {}),
-      ...(this.evaluator.movesRuns && { listedTimes: this.findListedTimes(timeMs) }),
+      ...(namesTimes && { listedTimes: this.findListedTimes(timeMs) }),
     })
   }
 
@@ -314,7 +344,13 @@ class StepPlanner {
   private findListedTimes(timeMs: number): number[] {
     // A time that counts from the end of a run is never listed, although no calendar has moved it.
     const daysMax = this.evaluator.followsRuns ? 0 : computeMoveDaysMax(this.life)
-    return this.evaluator.movedTimes.findTimesOfNextRun(timeMs, this.settledMs, daysMax)
+    return this.evaluator.movedTimes.findTimesOfNextRun(timeMs, this.decidedMs, daysMax)
+  }
+
+  /** The evaluator's times up to this one are decided, some of them under other time zone rules. */
+  private get decidedMs(): number {
+    const { timeline, settledMs } = this
+    return timeline.isShifted ? Math.max(settledMs, timeline.settledMs) : settledMs
   }
 
   private get owesRuns(): boolean {
@@ -347,7 +383,7 @@ class StepPlanner {
     const missedUntilMs = nowMs - this.life.policy.graceMs
     const isMissed = timeMs < missedUntilMs
     // An outage shorter than the grace period misses no occurrence, but several may be due at once.
-    const pilesUp = this.owesRuns && (this.evaluator.next(timeMs) ?? Infinity) <= nowMs
+    const pilesUp = this.owesRuns && (this.timeline.next(timeMs) ?? Infinity) <= nowMs
     const runFromMs = isMissed ? this.findFirstTimeToRun(timeMs, missedUntilMs) : timeMs
     this.backlog = isMissed || pilesUp ? { untilMs: nowMs, missedUntilMs, runFromMs } : undefined
     return this.backlog
@@ -388,7 +424,7 @@ class StepPlanner {
   private findStartOfNewest(fromMs: number, untilMs: number, count: number): number | undefined {
     const { evaluator } = this
     const isWanted = (timeMs: number): boolean => !this.isPaused(timeMs)
-    const found = findNewestTimes(evaluator, { fromMs, untilMs, count, isWanted })
+    const found = findNewestTimes(this.timeline, { fromMs, untilMs, count, isWanted })
     this.looks += found.looks
     // The evaluator cannot list a time that counts from the end of a run, or one that stays moved.
     const due = evaluator.followsRuns ? this.schedule.nextNominalMs : this.keptMs
@@ -436,7 +472,7 @@ class StepPlanner {
     const { evaluator } = this
     if (!evaluator.skips) return true
     const limit = this.bounds.looksMax - this.looks
-    const left = evaluator.skippedBetween(this.settledMs + 1, untilMs, limit)
+    const left = evaluator.skippedBetween(this.decidedMs + 1, untilMs, limit)
     for (const { timeMs, reason } of left) {
       this.looks += 1
       this.skip(timeMs, reason, false)
@@ -450,7 +486,7 @@ class StepPlanner {
   /** Returns the next time after `afterMs`, or 0 if there is none or it is not known yet. */
   private findNextTime(afterMs: number): number {
     const { evaluator } = this
-    const { timeMs: listedMs, isComplete, searchedMs } = evaluator.search(afterMs)
+    const { timeMs: listedMs, isComplete, searchedMs } = this.timeline.search(afterMs)
     this.looks += 1
     this.lookAtMs = isComplete ? 0 : this.searchAgainAt(searchedMs)
     if (!evaluator.followsRuns) return listedMs ?? 0

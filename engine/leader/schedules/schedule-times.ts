@@ -12,6 +12,7 @@ import {
   type Evaluator,
   type PlainCalendar,
   stableJitterMs,
+  Timeline,
 } from '#engine/schedule/index'
 import {
   decodeSchedule,
@@ -19,7 +20,7 @@ import {
   splitSchedule,
   type StoredSchedule,
 } from '#engine/shard/codec/schedule-spec'
-import { namespaceOf, type ScheduleRecord } from '#machine'
+import { lifeOf, namespaceOf, type ScheduleRecord, type ScheduleStep } from '#machine'
 
 /**
  * The maximum number of cached evaluators. With `node.memory`, their size is limited too. The
@@ -187,6 +188,20 @@ export function compileScheduleTimes(
     generation: spec.calendars.length > 0 ? calendars.generation : undefined,
     jitterMs: createJitter(key, stored.jitter, sources),
   }
+}
+
+/** Returns the schedule's times from its stored position on, or from the one after `step`. */
+export function resumeTimeline(
+  evaluator: Evaluator,
+  schedule: ScheduleRecord,
+  nowMs: number,
+  step?: ScheduleStep,
+): Timeline {
+  const { settledMs, zoneOffsets } = step ?? lifeOf(schedule)
+  const plannedMs = (step ?? schedule).nextNominalMs
+  // An older version stored no settled time for a schedule that has never run.
+  const position = { settledMs: settledMs || schedule.createdAtMs, plannedMs, zoneOffsets }
+  return Timeline.resume(evaluator, position, nowMs)
 }
 
 function createJitter(
