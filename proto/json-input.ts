@@ -10,6 +10,7 @@ import { camelCase, maskPath, snakeCase } from './field-path.ts'
 import { parseDuration, parseTimestamp } from './json-span.ts'
 import { readBytes } from './read/bytes.ts'
 import { readChoice, type Reading, quoteInput } from './read/index.ts'
+import { separateDates } from './schedule-dates.ts'
 import { findType } from './schema-types.ts'
 
 export type JsonValue =
@@ -87,7 +88,11 @@ export function parseMessage(type: protobuf.Type, json: JsonValue, position: Pos
   const maskPaths = position.maskPaths ?? peekMaskPaths(type, json, position)
   const members: Record<string, Plain> = {}
   const named = new Map<string, string>()
-  for (const [key, value] of Object.entries(expandShorthands(type, json, position))) {
+  const expanded =
+    type.name === 'ScheduleSpec'
+      ? expandDates(type, json, position)
+      : expandShorthands(type, json, position)
+  for (const [key, value] of Object.entries(expanded)) {
     if (position.problems.length >= problemsMax) break
     const field = findField(type, key)
     const at = { path: joinPath(path, key), depth: depth + 1, problems, refuseWords, maskPaths }
@@ -317,6 +322,23 @@ function peekMaskPaths(
 
 const readMember = (json: Members, name: string): JsonValue | undefined =>
   json[name] ?? json[snakeCase(name)]
+
+// ------------------------------------------------------------------------------------------- dates
+
+/** Moves the dates that a schedule's spec has in place of times (schedule-dates.ts). */
+function expandDates(type: protobuf.Type, given: Members, position: Position): Members {
+  const json = Object.fromEntries(Object.entries(given).map(([key, one]) => [camelCase(key), one]))
+  const separated = separateDates(json)
+  // Without dates, or if a field is given in both spellings, problems keep the caller's spelling.
+  if (separated === json || Object.keys(json).length < Object.keys(given).length) return given
+  const isMasked = (name: string): boolean => isSetByRequest(type, json, name, position)
+  const hasMovedDays = separated['excludeDates'] !== json['excludeDates']
+  if (hasMovedDays && isMasked('excludeTimes') && !isMasked('excludeDates')) {
+    const at = { ...position, path: joinPath(position.path, 'excludeTimes') }
+    addProblem(at, 'has whole days, which go to excludeDates', 'name that in the update mask too')
+  }
+  return separated
+}
 
 // --------------------------------------------------------------------------------- readable bytes
 

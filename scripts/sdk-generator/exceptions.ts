@@ -219,6 +219,7 @@ const schedules: Readonly<Record<string, View>> = {
       excludeCron: someTexts,
       timeZone: { or: "'UTC'" },
       endDate: { or: 'undefined' },
+      excludeDates: { output: { type: 'readonly string[] | undefined' } },
     },
   },
   IntervalSpec: {

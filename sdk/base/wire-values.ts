@@ -147,3 +147,21 @@ export function maskOf(
     throw invalidArgument(name, `${refusal}; these are: ${Object.keys(paths).join(', ')}`)
   })
 }
+
+/**
+ * Builds the update mask like {@link maskOf}, but names the single fields of the policies in
+ * `parts`, so that their other fields stay. An empty policy is named whole, which resets it.
+ */
+export function deepMaskOf<Settings extends object>(
+  settings: Settings,
+  paths: Readonly<Record<string, string>>,
+  parts: { readonly [Name in keyof Settings]?: Readonly<Record<string, string>> },
+  refusal?: string,
+): string[] {
+  const outer = maskOf(settings, paths, refusal)
+  return (definedKeys(settings) as (keyof Settings)[]).flatMap((name, at) => {
+    const path = outer[at] as string
+    const inner = parts[name] ? maskOf(settings[name] ?? {}, parts[name]) : []
+    return inner.length === 0 ? [path] : inner.map((one) => `${path}.${one}`)
+  })
+}

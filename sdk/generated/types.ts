@@ -2435,7 +2435,7 @@ export interface ScheduleSpec {
    * Whole days in `timeZone` to exclude, written as `YYYY-MM-DD`. They act like the days of an
    * excluding calendar. At most 1000.
    */
-  readonly excludeDates?: readonly string[]
+  readonly excludeDates?: readonly string[] | undefined
 }
 
 /** The definition of the tasks that a schedule creates. Its fields mean the same as in Task. */

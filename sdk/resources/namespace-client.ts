@@ -4,7 +4,12 @@ import type { MessageInputs } from '../../proto/index.ts'
 import type { Calls } from '../calls/calls.ts'
 import { answered, invalidArgument } from '../base/errors.ts'
 import { namespaceOf, namespaceQuotasOf, namespaceUsageOf } from '../generated/from-wire.ts'
-import { namespacePaths, namespaceToWire } from '../generated/to-wire.ts'
+import {
+  namespacePaths,
+  namespaceQuotasPaths,
+  namespaceToWire,
+  retentionPolicyPaths,
+} from '../generated/to-wire.ts'
 import type {
   Namespace,
   NamespaceInput,
@@ -14,7 +19,7 @@ import type {
 } from '../generated/types.ts'
 import type { CallOptions } from '../calls/options.ts'
 import { ResourceCalls } from './resource-calls.ts'
-import { maskOf, unset } from '../base/wire-values.ts'
+import { deepMaskOf, maskOf, unset } from '../base/wire-values.ts'
 
 interface ChangeOptions extends CallOptions {
   /** Applies the change only if the namespace still has this etag. */
@@ -53,13 +58,14 @@ export class NamespaceClient {
     yield* this.resource.all(options)
   }
 
-  /** Changes only the given fields; `quotas` is replaced as a whole. */
+  /** Changes only the given fields, also inside `quotas`; `quotas: {}` removes all quotas. */
   async update(
     name: string,
     changes: NamespaceSettings,
     options: ChangeOptions = {},
   ): Promise<Namespace> {
-    const paths = maskOf(changes, namespacePaths)
+    const parts = { quotas: namespaceQuotasPaths, retention: retentionPolicyPaths }
+    const paths = deepMaskOf(changes, namespacePaths, parts)
     return await this.resource.update(name, paths, namespaceToWire(changes), options)
   }
 

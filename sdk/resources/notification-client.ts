@@ -4,10 +4,12 @@ import type { MessageInputs, MessageOutputs } from '../../proto/index.ts'
 import type { Calls } from '../calls/calls.ts'
 import { notificationChannelOf, notificationRuleOf } from '../generated/from-wire.ts'
 import {
+  failingReceiversConditionPaths,
   notificationChannelPaths,
   notificationChannelToWire,
   notificationRulePaths,
   notificationRuleToWire,
+  problemsConditionPaths,
 } from '../generated/to-wire.ts'
 import type {
   ChannelFields,
@@ -19,7 +21,7 @@ import type {
 } from '../generated/types.ts'
 import type { CallOptions } from '../calls/options.ts'
 import { inOwnNamespace, ResourceCalls } from './resource-calls.ts'
-import { maskOf, msOf } from '../base/wire-values.ts'
+import { deepMaskOf, maskOf, msOf } from '../base/wire-values.ts'
 
 export interface NotificationChannel extends ChannelFields {
   readonly kind: NonNullable<MessageOutputs['NotificationChannel']['kind']>
@@ -108,7 +110,11 @@ export class RuleClient {
     changes: RuleSettings,
     options: UpdateOptions = {},
   ): Promise<ReturnedNotificationRule> {
-    const paths = maskOf(changes, notificationRulePaths)
+    // The other conditions have only one field.
+    const paths = deepMaskOf(changes, notificationRulePaths, {
+      failingReceivers: failingReceiversConditionPaths,
+      problems: problemsConditionPaths,
+    })
     const rule = notificationRuleToWire(changes)
     return await this.resource.update(ruleId, paths, rule, inOwnNamespace(options))
   }

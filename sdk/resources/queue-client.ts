@@ -12,7 +12,17 @@ import type {
 import { answered } from '../base/errors.ts'
 import { checkQueueSettings } from '../generated/checks.ts'
 import { keyOf, operationOf, queueOf, queueStatsOf } from '../generated/from-wire.ts'
-import { queuePaths, queueToWire, rateLimitToWire, taskFilterToWire } from '../generated/to-wire.ts'
+import {
+  deadLetterPolicyPaths,
+  jitterPaths,
+  queuePaths,
+  rateLimitPaths,
+  retentionPolicyPaths,
+  retryPolicyPaths,
+  queueToWire,
+  rateLimitToWire,
+  taskFilterToWire,
+} from '../generated/to-wire.ts'
 import type {
   ReturnedBegunOperation,
   Limit,
@@ -35,7 +45,7 @@ import type {
 import type { BulkScheduleOptions } from './schedule-types.ts'
 import { flag } from '../base/shape.ts'
 import { policyFields, toWirePolicy } from '../tasks/policy-change.ts'
-import { maskOf, pageOf, wireEnums, wireTime } from '../base/wire-values.ts'
+import { deepMaskOf, pageOf, wireEnums, wireTime } from '../base/wire-values.ts'
 
 export type BulkOptions = BulkScheduleOptions
 
@@ -65,7 +75,10 @@ export class QueueClient {
     yield* this.calls.list('ListQueues', request, options, (page) => page.queues.map(queueOf))
   }
 
-  /** Changes only the given fields. With `allowMissing`, creates the queue if it does not exist. */
+  /**
+   * Changes only the given fields, also inside limits and policies; `limit: {}` removes all limits.
+   * With `allowMissing`, creates the queue if it does not exist.
+   */
   async update(
     queueId: string,
     changes: QueueSettings,
@@ -225,5 +238,13 @@ export function toWireQueue(settings: QueueSettings): {
   paths: string[]
 } {
   checkQueueSettings(settings, '')
-  return { queue: queueToWire(settings), paths: maskOf(settings, queuePaths) }
+  const paths = deepMaskOf(settings, queuePaths, {
+    limit: rateLimitPaths,
+    keyLimit: rateLimitPaths,
+    retry: retryPolicyPaths,
+    jitter: jitterPaths,
+    retention: retentionPolicyPaths,
+    deadLetters: deadLetterPolicyPaths,
+  })
+  return { queue: queueToWire(settings), paths }
 }

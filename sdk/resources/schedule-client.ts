@@ -1,5 +1,10 @@
 // `client.schedules`: one method for each call of ScheduleService.
 
+import {
+  findTimingConflict,
+  listReplacedTimingPaths,
+  type TimingUpdate,
+} from '../../proto/index.ts'
 import { checkScheduleFilter, type OwnOptions } from './bulk-checks.ts'
 import { type Calls, pages } from '../calls/calls.ts'
 import type {
@@ -223,13 +228,19 @@ export class ScheduleClient {
     return scheduleOf(await this.calls.fetch('UpdateSchedule', 'schedule', request, options))
   }
 
-  /** Changes only the given fields. Occurrences that were already due run unchanged. */
+  /**
+   * Changes only the given fields. Occurrences that were already due run unchanged.
+   *
+   * A new `cron`, `intervals` or `rrules` replaces the schedule's timing. If that combines several
+   * kinds, give each of them, or `[]` to remove it.
+   */
   async update(
     scheduleId: string,
     changes: ScheduleSettings,
     options: UpdateScheduleOptions = {},
   ): Promise<Schedule> {
     const { schedule, paths } = wireScheduleChangesOf(changes)
+    paths.push(...(await this.planTiming(scheduleId, { spec: schedule.spec, paths }, options)))
     const named = {
       ...schedule,
       ...this.identifySchedule(scheduleId, options),
@@ -373,6 +384,28 @@ export class ScheduleClient {
     const namespace = options.namespace ?? this.calls.namespace
     const request = { namespace, ...forecastQueryToWire(options) }
     return toForecast(await this.calls.call('GetForecast', request, options))
+  }
+
+  /** Returns the paths that clear the old timing, or throws if the intent is unclear (TIMING-1). */
+  private async planTiming(
+    scheduleId: string,
+    update: TimingUpdate,
+    options: UpdateScheduleOptions,
+  ): Promise<string[]> {
+    const replaced = listReplacedTimingPaths(update)
+    if (replaced.length === 0) return replaced
+    const request = this.identifySchedule(scheduleId, options)
+    const stored = await this.calls
+      .call('GetSchedule', request, options)
+      .catch((error: unknown) => {
+        // The update reports a missing schedule itself, or creates it.
+        if (error instanceof SchedulerError && error.code === 'SCHEDULE_NOT_FOUND') return undefined
+        throw error
+      })
+    const conflict = findTimingConflict(stored?.schedule?.spec, update)
+    if (conflict === undefined) return replaced
+    const advice = `give ${conflict.unnamed.join(' and ')} too, either as before or as []`
+    throw invalidArgument('changes', `are ambiguous, since ${conflict.reason}: ${advice}`)
   }
 
   private buildBulkRequest(

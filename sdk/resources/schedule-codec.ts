@@ -1,10 +1,11 @@
 // Converts schedules to and from API messages. It adds ids, update masks and convenience fields to
 // the generated conversions in sdk/generated.
 
-import type {
-  MessageOutputs,
-  Schedule as WireSchedule,
-  ScheduleSpec as WireSpec,
+import {
+  type MessageOutputs,
+  type Schedule as WireSchedule,
+  type ScheduleSpec as WireSpec,
+  separateDates,
 } from '../../proto/index.ts'
 import { invalidArgument } from '../base/errors.ts'
 import {
@@ -37,7 +38,7 @@ export function wireScheduleOf(
 ): WireSchedule & { readonly scheduleId: string } {
   checkScheduleInput(input, '')
   checkTemplate(input.task)
-  const wire = scheduleFieldsToWire(input)
+  const wire = scheduleFieldsToWire(separateDates(input))
   // Leave the jitter unset, so that the queue's jitter applies.
   if (!input.jitterMs) wire.jitter = null
   return { ...wire, scheduleId: input.scheduleId || idFromRequestId(requestId) }
@@ -65,7 +66,7 @@ export function wireScheduleChangesOf(changes: ScheduleSettings): {
   readonly paths: string[]
 } {
   checkScheduleSettings(changes, '')
-  const { catchup = {}, task, ...plain } = changes
+  const { catchup = {}, task, ...plain } = separateDates(changes)
   const paths = [
     ...maskOf(plain, scheduleFieldsPaths),
     ...maskOf(catchup, catchupPolicyPaths).map((path) => `catchup.${path}`),
@@ -80,7 +81,7 @@ export function wireScheduleChangesOf(changes: ScheduleSettings): {
 /** Converts only a schedule's times, which is enough to preview an unsaved schedule. */
 export function wireTimesOf(times: ScheduleTimes): WireSpec {
   checkScheduleTimes(times, '')
-  return scheduleSpecToWire(times)
+  return scheduleSpecToWire(separateDates(times))
 }
 
 export function scheduleOf(wire: MessageOutputs['Schedule']): Schedule {

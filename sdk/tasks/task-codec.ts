@@ -9,6 +9,8 @@ import { invalidArgument } from '../base/errors.ts'
 import { payloadOf } from '../base/field-codecs.ts'
 import { checkTaskInput } from '../generated/checks.ts'
 import {
+  fairnessPaths,
+  jitterPaths,
   queueTargetPaths,
   retryPolicyPaths,
   targetToWire,
@@ -18,7 +20,7 @@ import {
 } from '../generated/to-wire.ts'
 import type { TaskChanges, TaskInput, Webhook } from '../generated/types.ts'
 import { idFromRequestId, newRequestId } from '../base/task-id.ts'
-import { definedKeys, maskOf, noTexts } from '../base/wire-values.ts'
+import { definedKeys, deepMaskOf, maskOf, noTexts } from '../base/wire-values.ts'
 
 /**
  * Validates a new task and converts it to its API message. A missing id is derived from
@@ -42,7 +44,10 @@ export function wireTaskOf(
  * Converts changes to a task into the API's message and an update mask of the fields that are set.
  */
 export function wireChangesOf(changes: TaskChanges): { task: WireTask; paths: string[] } {
-  const paths = maskOf(changes, taskPaths, 'is not a field that can be changed')
+  // A weight is nothing without its key, so an empty key removes the fairness as a whole.
+  const ofFairness = changes.fairness?.key ? { fairness: fairnessPaths } : {}
+  const parts = { retry: retryPolicyPaths, jitter: jitterPaths, ...ofFairness }
+  const paths = deepMaskOf(changes, taskPaths, parts, 'is not a field that can be changed')
   if (paths.length === 0) throw invalidArgument('changes', 'are empty: say what to change')
   const task = withAnyTarget(changes, (whole) => wireTaskOf({ ...whole, taskId: '-' }))
   if (changes.payload !== undefined && !paths.includes('content_type')) paths.push('content_type')
@@ -61,18 +66,12 @@ export function withAnyTarget<Wire extends Pick<WireTask, 'target'>>(
   return { ...convert({ ...changes, webhook: '' }), target: null }
 }
 
-/**
- * Expands the mask path of a webhook, message or retry policy, so that only the given subfields
- * change.
- */
-function expandMaskPath(path: string, { webhook, message, retry }: TaskChanges): string[] {
+/** Expands the mask path of a webhook or a message, so that only the given subfields change. */
+function expandMaskPath(path: string, { webhook, message }: TaskChanges): string[] {
   const under = (inner: string[]): string[] => inner.map((one) => `${path}.${one}`)
   if (path === taskPaths.webhook) return under(webhookPaths(webhook ?? ''))
   if (path === taskPaths.message) return under(messagePaths(message ?? {}))
-  if (path === taskPaths.worker) return ['target']
-  const ofRetry = path === taskPaths.retry ? maskOf(retry ?? {}, retryPolicyPaths) : []
-  // An empty retry policy replaces the whole field, which resets the task to its queue's policy.
-  return ofRetry.length === 0 ? [path] : under(ofRetry)
+  return path === taskPaths.worker ? ['target'] : [path]
 }
 
 /**

@@ -21,7 +21,7 @@ func (q Queues) Apply(ctx context.Context, queue Queue, options ...Option) (*Que
 }
 
 // Update changes the fields that the mask names, such as "rateLimit", to their values in queue.
-// With a nil mask, it changes those that are not zero.
+// With a nil mask, it changes those that are not zero, also inside limits and policies.
 func (q Queues) Update(ctx context.Context, queue Queue, mask []string, options ...Option) (*Queue, error) {
 	fields := object{"queue": &queue, "updateMask": mask}
 	r := q.client.newRequest(http.MethodPatch, "queues", fields, options...).on(queue.ID, "")

@@ -25,7 +25,9 @@ func (s Schedules) Apply(ctx context.Context, schedule Schedule, options ...Opti
 }
 
 // Update changes the fields that the mask names, such as "spec.cron", to their values in schedule.
-// With a nil mask, it changes those that are not zero.
+// With a nil mask, it changes those that are not zero, also inside Spec, Task and policies. A new
+// cron expression, interval or rule then replaces the schedule's only kind of timing, whereas a
+// mask leaves the kinds that it does not name.
 func (s Schedules) Update(ctx context.Context, schedule Schedule, mask []string, options ...Option) (*Schedule, error) {
 	schedule.Task.ContentType = detectContentType(schedule.Task.Payload, schedule.Task.ContentType)
 	fields := object{"schedule": &schedule, "updateMask": mask}

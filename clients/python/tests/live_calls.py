@@ -17,7 +17,7 @@ import unittest.mock
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
@@ -211,6 +211,29 @@ class LiveTest(unittest.TestCase):
         assert first.nominal_time is not None
         self.assertEqual(second.nominal_time, first.nominal_time + HOUR)
         self.assertGreaterEqual(first.nominal_time, LATER)
+
+    def test_an_update_changes_what_it_names(self) -> None:
+        schedules, queues = self.client.schedules, self.client.queues
+        schedules.create("u", every=HOUR, time_zone="Asia/Tokyo", task={"worker": "w"})
+        changed = schedules.update(
+            "u",
+            cron="0 23 * * *",
+            start_time=datetime(2099, 3, 8, tzinfo=UTC),
+            end_time=date(2099, 3, 10),
+            exclude_times=[date(2099, 3, 9)],
+        )
+        self.assertEqual([(one.day, one.hour) for one in changed.next_times], [(8, 14), (10, 14)])
+        extra = [datetime(2099, 3, 8, 1, tzinfo=UTC)]
+        with self.assertRaisesRegex(SchedulerError, "single times .* give cron too"):
+            schedules.update("u", times=extra)
+        schedules.update("u", cron="0 23 * * *", times=extra)
+        with self.assertRaisesRegex(SchedulerError, "several kinds .* give times too"):
+            schedules.update("u", cron="@daily")
+        schedules.delete("u")
+        queues.create("u", rate_limit=RateLimit(5, max_concurrent_dispatches=3))
+        limit = queues.update("u", rate_limit=RateLimit(9)).rate_limit or RateLimit()
+        self.assertEqual((limit.max_dispatches_per_second, limit.max_concurrent_dispatches), (9, 3))
+        queues.delete("u")
 
     def test_apply_clears_what_the_code_no_longer_says(self) -> None:
         schedules = self.client.schedules

@@ -207,6 +207,16 @@ test('a key that was revoked does not come back, however often it is asked for',
   assert.equal((await keyFor(grants, { requestId: 'one' })).key, again.key)
 })
 
+test('UPDATE-1: a key keeps its grants when only its description is sent', async () => {
+  const { ask, keyFor } = open()
+  const grants = [{ namespace: 'default', role: viewer }]
+  const { apiKeyId } = (await keyFor(grants)).apiKey ?? {}
+  const updated = await ask('AccessService/UpdateApiKey', {
+    apiKey: { apiKeyId, description: 'a' },
+  })
+  assert.partialDeepStrictEqual(updated, { apiKey: { description: 'a', grants } })
+})
+
 test('ACCESS-3: nobody gives, sees or changes more than it may do itself', async () => {
   const { ask, keyFor, context } = open()
   const value = apiCodec('Namespace').encode({ namespace: 'shop' })

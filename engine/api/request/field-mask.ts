@@ -1,24 +1,32 @@
 // Partial updates: merges the fields that an update mask names into the current message.
 // Paths are in snake_case, as clients write them. The caller validates the result.
+//   UPDATE-1. An update without a mask leaves the settings that it did not send.
 
+import protobuf from 'protobufjs'
 import type { Violations } from '#engine/kernel/violations'
 import {
   camelCase,
+  findTimingConflict,
+  isFieldSet,
+  listReplacedTimingPaths,
   listSetFields,
   type MessageName,
+  type MessageOutputs,
+  messageType,
   mutableFields,
   snakeCase,
   withField,
 } from '#proto'
 
 type Message = Readonly<Record<string, unknown>>
+type ScheduleParts = Partial<Pick<MessageOutputs['Schedule'], 'spec'>>
 
 export interface MaskedChange<M extends object> {
   /** The type of `current` and `changes`. */
   readonly message: MessageName
   readonly current: M
   readonly changes: object
-  /** The paths to update. An empty mask selects every field that is set in `changes`. */
+  /** The paths to update. An empty mask selects every setting that `changes` has. */
   readonly mask: readonly string[]
 }
 
@@ -41,8 +49,9 @@ export function mergeMasked<M extends object>(v: Violations, change: MaskedChang
   const { message } = change
   const changeable = changeableFields(message).map(snakeCase)
   const changes = change.changes as Message
-  const paths = maskPaths(change)
-  if (paths.length === 0) v.add('update_mask', 'names no field: say what to change')
+  if (listNamedFields(change).length === 0)
+    v.add('update_mask', 'names no field: say what to change')
+  const paths = change.mask.length > 0 ? change.mask : inferMask(v, change)
   let merged = change.current as unknown as Message
   for (const path of paths) {
     const [top = ''] = path.split('.')
@@ -59,7 +68,23 @@ export function mergeMasked<M extends object>(v: Violations, change: MaskedChang
   for (const path of findPathsToClear(paths, changes)) {
     merged = withField(message, path, { into: merged, from: {} }) ?? merged
   }
-  return merged as M
+  return (message === 'Schedule' ? mergeEnd(merged, paths, changes) : merged) as M
+}
+
+/**
+ * A schedule's end is a time or a date, and either path stands for the end as a whole. So a client
+ * that knows only `end_time` can still move or remove it. If the request has both, as after a read,
+ * the one that the mask names wins.
+ */
+function mergeEnd(merged: Message, paths: readonly string[], { spec }: ScheduleParts): Message {
+  const [namesTime, namesDate] = ['spec.end_time', 'spec.end_date'].map((one) =>
+    paths.includes(one),
+  )
+  if (namesTime === namesDate) return merged
+  const { endTime = null, endDate = '' } = spec ?? {}
+  const isDate = namesDate ? endDate !== '' : endTime === null
+  const end = isDate ? { endTime: null, endDate } : { endTime, endDate: '' }
+  return { ...merged, spec: { ...(merged as ScheduleParts).spec, ...end } }
 }
 
 const backoffFields = ['min_backoff', 'max_backoff', 'backoff_multiplier']
@@ -86,10 +111,67 @@ function findPathsToClear(paths: readonly string[], changes: Message): string[] 
   })
 }
 
-export function maskPaths({ message, mask, changes }: MaskedChange<object>): readonly string[] {
-  if (mask.length > 0) return mask
+/** Lists the top-level fields that an update names, with or without a mask, in camel case. */
+export function listNamedFields({ message, mask, changes }: MaskedChange<object>): string[] {
+  if (mask.length > 0) return mask.map((path) => camelCase(path.split('.')[0] ?? ''))
   const setFields = listSetFields(message, changes)
-  return changeableFields(message)
-    .filter((field) => setFields.includes(field))
-    .map(snakeCase)
+  return changeableFields(message).filter((field) => setFields.includes(field))
+}
+
+/** Builds the mask of an update that has none (UPDATE-1, TIMING-1). */
+function inferMask(v: Violations, change: MaskedChange<object>): string[] {
+  const { message, current, changes } = change
+  const { fields } = messageType(message)
+  const named = listNamedFields(change)
+  const paths = named.flatMap((name) =>
+    listSentPaths(fields[name] as protobuf.Field, changes as Message, current as Message),
+  )
+  // Zero cannot be told from "not sent". An update that has nothing else, such as `rate_limit` with
+  // a rate of 0, was meant to clear something, and must not succeed without doing so.
+  const meant =
+    paths.length > 0
+      ? undefined
+      : named.find((name) => hasSettings(fields[name] as protobuf.Field, current as Message))
+  if (meant !== undefined) {
+    const advice = 'to clear it or one of its fields, name that in update_mask'
+    v.add('update_mask', `is empty, and ${snakeCase(meant)} has only zero values: ${advice}`)
+  }
+  if (message !== 'Schedule') return paths
+  const update = { spec: (changes as ScheduleParts).spec, paths }
+  const conflict = findTimingConflict((current as ScheduleParts).spec, update)
+  if (conflict !== undefined) {
+    const advice = 'name the kinds to change or to clear in update_mask, as in "spec.cron"'
+    v.add('schedule.spec', `${conflict.reason}: ${advice}`)
+  }
+  return [...paths, ...listReplacedTimingPaths(update)]
+}
+
+const hasSettings = (field: protobuf.Field, stored: Message): boolean =>
+  listSentPaths(field, stored, stored).length > 0
+
+/** Lists the paths of the settings in a field that is set in `sent`. */
+function listSentPaths(field: protobuf.Field, sent: Message, stored: Message): string[] {
+  const path = snakeCase(field.name)
+  const parts = listMergedFields(field)
+  const storedPart = stored[field.name] as Message | null | undefined
+  // A message that is not stored yet is taken whole, since even an empty one can mean something:
+  // `dead_letters: {}` turns that condition of a rule on.
+  if (parts === undefined || !storedPart) return [path]
+  const sentPart = sent[field.name] as Message
+  return parts
+    .filter((part) => isFieldSet(part, sentPart))
+    .flatMap((part) => listSentPaths(part, sentPart, storedPart))
+    .map((below) => `${path}.${below}`)
+}
+
+/**
+ * Returns the fields of a message whose settings merge one by one, such as a policy. Returns
+ * undefined for a value that is replaced whole. Targets, and the oneofs of credentials and channels,
+ * are such values: a new address must not inherit the headers or the secret of the old one.
+ */
+function listMergedFields(field: protobuf.Field): protobuf.Field[] | undefined {
+  const { resolvedType: type, repeated, map, partOf } = field
+  if (!(type instanceof protobuf.Type) || repeated || map || partOf !== null) return undefined
+  const isWhole = type.name === 'Target' || type.fullName.startsWith('.google.')
+  return isWhole ? undefined : type.fieldsArray
 }

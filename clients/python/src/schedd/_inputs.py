@@ -1,8 +1,8 @@
 """Checks the keyword arguments that `_fields.py` declares, and converts them to the API's JSON."""
 
 import re
-from collections.abc import Mapping
-from datetime import timedelta
+from collections.abc import Iterator, Mapping
+from datetime import date, datetime, timedelta
 from typing import Any
 
 from schedd import models
@@ -21,6 +21,14 @@ from schedd._wire import Json, check_names, encode, encode_fields, resolve_hints
 _JSON_SCALAR = re.compile(r'-?\d+(\.\d+)?([eE][+-]?\d+)?|true|false|null|".*"')
 
 _TARGETS = ("webhook", "worker", "message")
+
+_LISTS = (list, tuple, set, frozenset)
+
+# The kinds of a schedule's timing: their names in the API, and their keyword arguments.
+_TIMING_KINDS = {"cron": "cron", "intervals": "every", "rrules": "rrule", "times": "times"}
+
+# An update replaces these objects whole. It merges all others, such as policies, field by field.
+_REPLACED_WHOLE = ("target", "labels", "metadata")
 
 
 def encode_task(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Json:
@@ -59,7 +67,7 @@ def encode_overrides(fields: Mapping[str, Any]) -> Json | None:
 
 def encode_spec(fields: Mapping[str, Any]) -> Json:
     check_names(TimeFields, fields)
-    lists = dict(fields)
+    lists = _separate_dates(fields)
     if isinstance(lists.get("every"), timedelta):
         lists["every"] = models.IntervalSpec(lists["every"])
     elif isinstance(lists.get("every"), (int, float, str)):
@@ -67,11 +75,50 @@ def encode_spec(fields: Mapping[str, Any]) -> Json:
     for key in ("cron", "every", "rrule"):
         if isinstance(lists.get(key), (str, models.IntervalSpec)):
             lists[key] = [lists[key]]
-    json = _encode_keywords(TimeFields, lists)
-    # Setting one kind of recurrence clears the others. Otherwise an update from a cron expression
-    # to an interval would keep both, and the server would run both.
-    ways = dict.fromkeys(("cron", "intervals", "rrules", "times"))
-    return {**ways, **json} if ways.keys() & json.keys() else json
+    return _encode_keywords(TimeFields, lists)
+
+
+def _separate_dates(fields: Mapping[str, Any]) -> dict[str, Any]:
+    """Moves the dates that were given as times to the API's fields for whole days, as text."""
+    moved = dict(fields)
+    if _is_date(moved.get("end_time")) and not moved.get("end_date"):
+        moved["end_date"] = moved.pop("end_time")
+    if _is_date(moved.get("end_date")):
+        moved["end_date"] = moved["end_date"].isoformat()
+    times, days = moved.get("exclude_times"), moved.get("exclude_dates") or ()
+    if not isinstance(days, _LISTS):
+        return moved
+    if isinstance(times, _LISTS) and any(map(_is_date, times)):
+        moved["exclude_times"] = [one for one in times if not _is_date(one)]
+        days = [*days, *filter(_is_date, times)]
+    if days:
+        moved["exclude_dates"] = [one.isoformat() if _is_date(one) else one for one in days]
+    return moved
+
+
+def _is_date(value: object) -> bool:
+    return isinstance(value, date) and not isinstance(value, datetime)
+
+
+def list_replaced_timing(spec: Json) -> list[str]:
+    """Lists the kinds of timing that an update clears, so that none runs beside its new timing."""
+    if not any(spec.get(kind) for kind in _TIMING_KINDS):
+        return []
+    return [kind for kind in _TIMING_KINDS if kind not in spec]
+
+
+def check_timing(stored: Json, spec: Json) -> None:
+    """Refuses an update that may clear times which its caller wants to keep (TIMING-1)."""
+    kinds = [kind for kind in _TIMING_KINDS if stored.get(kind)]
+    unnamed = [_TIMING_KINDS[kind] for kind in list_replaced_timing(spec) if kind in kinds]
+    if unnamed and len(kinds) > 1:
+        reason = "the schedule has several kinds of timing"
+    elif unnamed and [kind for kind in _TIMING_KINDS if spec.get(kind)] == ["times"]:
+        reason = "single times could be extra runs, or replace the recurring ones"
+    else:
+        return
+    advice = f"give {' and '.join(unnamed)} too, either as before or as []"
+    raise invalid_argument("changes", f"are ambiguous, since {reason}: {advice}")
 
 
 def encode_schedule(fields: Mapping[str, Any]) -> Json:
@@ -93,12 +140,17 @@ def encode_queue(fields: Mapping[str, Any]) -> Json:
 
 def build_update_mask(json: Json) -> str:
     """Builds a mask of all given fields, so that None or an empty value clears its field."""
-    paths: list[str] = []
-    for key, value in json.items():
-        paths += [f"{key}.{part}" for part in value] if key in ("spec", "taskTemplate") else [key]
-    if not paths:
+    if not json:
         raise invalid_argument("changes", "give at least one field to change")
-    return ",".join(paths)
+    return ",".join(_list_paths(json))
+
+
+def _list_paths(json: Json) -> Iterator[str]:
+    for key, value in json.items():
+        if value and isinstance(value, dict) and key not in _REPLACED_WHOLE:
+            yield from (f"{key}.{path}" for path in _list_paths(value))
+        else:
+            yield key
 
 
 def encode_filter(shape: type, fields: Mapping[str, Any]) -> Json:

@@ -131,7 +131,9 @@ test('each field changes alone, by its name in the mask', () => {
   for (const [path, changes, fields, spec] of cases) {
     const expected = { ...current, ...fields, spec: { ...currentSpec, ...spec } }
     assert.deepEqual(plain(merged(changes, [path])), expected, path)
-    assert.deepEqual(plain(merged(changes)), expected, `${path}, found without a mask`)
+    // Without a mask, a policy keeps the fields that were not sent (UPDATE-1).
+    const kept = path === 'retry_policy' && { retry: { ...current.retry, maxAttempts: 5 } }
+    assert.deepEqual(plain(merged(changes)), { ...expected, ...kept }, `${path}, without a mask`)
     const others = { ...changes, queue: 'ignored', priority: 1 }
     if (path !== 'queue' && path !== 'priority') {
       assert.deepEqual(plain(merged(others, [path])), expected, `${path} and nothing else`)

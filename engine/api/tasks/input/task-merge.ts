@@ -6,8 +6,7 @@ import type { WireTask } from '#engine/kernel/wire-types'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
-import { camelCase } from '#proto'
-import { maskPaths, mergeMasked } from '#engine/api/request/field-mask'
+import { listNamedFields, mergeMasked } from '#engine/api/request/field-mask'
 import type { InputContext } from '#engine/api/request/validate'
 import { parseTaskDefinition, isPlain } from './task-input.ts'
 
@@ -27,9 +26,9 @@ export function mergeTask(
   const v = new Violations()
   const { changes, mask, current: before } = options
   const change = { message: 'Task', current, changes, mask } as const
-  if (options.mayBeEmpty === true && maskPaths(change).length === 0) return before
+  const named = new Set(listNamedFields(change))
+  if (options.mayBeEmpty === true && named.size === 0) return before
   let merged = mergeMasked(v, change)
-  const named = new Set(maskPaths(change).map((path) => camelCase(path.split('.')[0] ?? '')))
   // A new delay replaces the time. Naming both is a contradiction, which the parser reports.
   if (merged.delay && !named.has('scheduleTime')) merged = { ...merged, scheduleTime: null }
   if (before.extra?.orderingKey !== undefined && (merged.queue || defaultQueue) !== before.queue) {

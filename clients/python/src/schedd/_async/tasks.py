@@ -160,7 +160,7 @@ class AsyncTasks:
         new_idempotency_key: bool = False,
         **changes: Unpack[TaskChanges],
     ) -> TaskChange:
-        """Replaces the given fields, each as a whole. None clears any field except the time.
+        """Changes the given fields, also inside policies. None clears any field except the time.
 
         With `new_idempotency_key`, a receiver does not drop the task as a repeat.
         """

@@ -50,7 +50,11 @@ class Queues:
         request_id: str | None = None,
         **changes: Unpack[QueueFields],
     ) -> Queue:
-        """Replaces the given fields, each as a whole. `allow_missing` creates the queue."""
+        """Changes the given fields, also inside limits and policies. None clears a field.
+
+        A policy's fields that have their default count as not given, so only `apply` can reset one
+        of them alone. `allow_missing` creates the queue.
+        """
         queue = encode_queue(changes)
         mask = build_update_mask(queue)
         body = {"queue": {**queue, "etag": etag}, "updateMask": mask, "allowMissing": allow_missing}

@@ -9,8 +9,16 @@ from typing import Unpack
 from schedd._sync.batches import Batches
 from schedd._sync.calls import Calls, new_request_id, view
 from schedd._batch import build_schedule_items
+from schedd._errors import SchedulerError
 from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
-from schedd._inputs import build_update_mask, encode_overrides, encode_schedule, encode_spec
+from schedd._inputs import (
+    build_update_mask,
+    check_timing,
+    encode_overrides,
+    encode_schedule,
+    encode_spec,
+    list_replaced_timing,
+)
 from schedd._results import CreatedSchedule, ScheduleBatchResult
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode, encode_fields
@@ -96,11 +104,15 @@ class Schedules:
         request_id: str | None = None,
         **changes: Unpack[ScheduleFields],
     ) -> Schedule:
-        """Replaces the given fields, also those in `task`. `allow_missing` creates the schedule.
+        """Changes the given fields, also inside `task` and policies. None clears a field.
 
-        Any of `cron`, `every`, `rrule` and `times` replaces all four.
+        A new `cron`, `every` or `rrule` replaces the schedule's timing. If that combines several
+        kinds, give each of them, or [] to remove it. `allow_missing` creates the schedule.
         """
         schedule = encode_schedule(changes)
+        if replaced := list_replaced_timing(schedule.get("spec", {})):
+            check_timing(self._read_spec(schedule_id), schedule["spec"])
+            schedule["spec"] |= dict.fromkeys(replaced)
         body = {
             "schedule": {**schedule, "etag": etag},
             "updateMask": build_update_mask(schedule),
@@ -175,6 +187,17 @@ class Schedules:
         path = self._calls.path("schedules:matchingTimes")
         answer = self._calls.call(Call("POST", path, body))
         return [decode(MatchingTime, one) for one in answer.get("times", ())]
+
+    def _read_spec(self, schedule_id: str) -> Json:
+        """Returns an empty spec for a missing schedule, which an update reports or creates."""
+        try:
+            answer = self._calls.read(self._path(schedule_id))
+        except SchedulerError as error:
+            if error.code != "SCHEDULE_NOT_FOUND":
+                raise
+            return {}
+        spec: Json = answer.get("schedule", {}).get("spec", {})
+        return spec
 
     def _path(self, schedule_id: str) -> str:
         return self._calls.path(f"schedules/{escape_id('schedule_id', schedule_id)}")

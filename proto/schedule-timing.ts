@@ -1,0 +1,51 @@
+// What a new timing does to a schedule's old one. A spec is the union of four lists, its kinds of
+// timing, so a cron expression that is simply added would run beside the old interval. The server
+// applies these rules to updates without a mask. schedctl and the SDK apply them to build their
+// masks, and `_inputs.py` repeats them for Python.
+//   TIMING-1. An update that gives a timing clears the kinds that it does not name, or is refused.
+
+import type { MessageInputs } from './gen/types.ts'
+
+const timingKinds = ['cron', 'intervals', 'rrules', 'times'] as const
+export type TimingKind = (typeof timingKinds)[number]
+
+type Spec = Pick<MessageInputs['ScheduleSpec'], TimingKind> | null | undefined
+
+export interface TimingUpdate {
+  readonly spec: Spec
+  /** The paths that the caller has set or cleared, such as `spec.cron`. */
+  readonly paths: readonly string[]
+}
+
+export interface TimingConflict {
+  /** Why the caller's intent is unclear, as a sentence without a full stop. */
+  readonly reason: string
+  /** The stored kinds that the caller has to give again or to clear. */
+  readonly unnamed: readonly TimingKind[]
+}
+
+const listKinds = (spec: Spec): TimingKind[] => timingKinds.filter((kind) => spec?.[kind]?.length)
+
+const listUnnamedKinds = ({ spec, paths }: TimingUpdate): TimingKind[] =>
+  listKinds(spec).length === 0 ? [] : timingKinds.filter((kind) => !paths.includes(`spec.${kind}`))
+
+/**
+ * Returns the paths that the update's mask needs in addition. They do not depend on the stored
+ * schedule, so an update that is repeated with its request id sends the same request.
+ */
+export const listReplacedTimingPaths = (update: TimingUpdate): string[] =>
+  listUnnamedKinds(update).map((kind) => `spec.${kind}`)
+
+/** Returns a conflict if clearing those paths could remove times that the caller wants to keep. */
+export function findTimingConflict(stored: Spec, update: TimingUpdate): TimingConflict | undefined {
+  const kinds = listKinds(stored)
+  const unnamed = listUnnamedKinds(update).filter((kind) => kinds.includes(kind))
+  if (unnamed.length === 0) return undefined
+  if (kinds.length > 1) {
+    return { reason: `the schedule has several kinds of timing (${kinds.join(', ')})`, unnamed }
+  }
+  // Whoever gives a recurring schedule a single time may want an extra run. Replacing the timing
+  // would end the schedule after that run.
+  if (listKinds(update.spec).join() !== 'times') return undefined
+  return { reason: 'single times could be extra runs, or replace the recurring ones', unnamed }
+}
