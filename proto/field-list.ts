@@ -14,6 +14,7 @@ export {
 export type { FieldRow, Section, Syntax } from './field-row.ts'
 export type { Message } from './message-json.ts'
 export { findOperationWords } from './operation-words.ts'
+export { findStartOfDay } from './read/wall-time.ts'
 export {
   countShownAttempts,
   formatStateWords,
@@ -23,6 +24,8 @@ export {
   snoozedWords,
 } from './state-words.ts'
 export { type ResourceName, type ResourceNames, resources } from './resources.ts'
+export { separateDates } from './schedule-dates.ts'
+export { findTimingConflict, listReplacedTimingPaths, type TimingKind } from './schedule-timing.ts'
 export { fieldRows }
 
 export type DefinedMessage = keyof typeof fieldTypes

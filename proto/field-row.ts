@@ -49,6 +49,9 @@ export type Syntax =
   | 'words'
   /** Dates, each with an optional name. */
   | 'days'
+  /** A time, or a date for that whole day, and a list of them (schedule-dates.ts). */
+  | 'timeOrDate'
+  | 'timesOrDates'
   /** Names such as `sat`, for the numbers 1 to 7. */
   | 'weekdays'
   /** A map whose values may have several lines. */
@@ -80,6 +83,11 @@ export interface FieldRow extends Group {
   readonly range?: { readonly min: number; readonly max?: number }
   /** Marks a limit for which 0 means unlimited. schedctl says so, as users may expect a stop. */
   readonly isLimit?: true
+  /**
+   * For a list: the option by which an update of schedctl adds entries, without dashes. It may be
+   * the field's own. The field also gets `--remove-…` (cli/options/list-edits.ts).
+   */
+  readonly addedBy?: string
   /** When the option accepts an empty string. By default never: a shell variable may be unset. */
   readonly empty?: 'always' | 'in update'
   /** The enum value that is set by the flag, which then takes no argument, and by a checkbox. */

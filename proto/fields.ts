@@ -378,7 +378,7 @@ export const fieldRows: FieldTable = {
       label: 'Recurrence rules', hint: 'FREQ=MONTHLY;BYDAY=-1FR', section: 'times',
     },
     times: {
-      flag: '--time <time>', help: 'a single time',
+      flag: '--time <time>', help: 'a single time', addedBy: 'add-time',
       label: 'Single times', section: 'times',
     },
     excludeCron: {
@@ -386,7 +386,8 @@ export const fieldRows: FieldTable = {
       label: 'Except by cron', hint: '* * 25 12 *', section: 'times',
     },
     excludeTimes: {
-      flag: '--exclude-time <time>', help: 'a single time to exclude',
+      flag: '--exclude-time <time>', syntax: 'timesOrDates', addedBy: 'exclude-time',
+      help: 'a single time to exclude, or a date for that whole day',
       label: 'Except at', section: 'times',
     },
     excludeDates: { since: 17, byHand: '--exclude-time' },
@@ -405,7 +406,8 @@ export const fieldRows: FieldTable = {
       label: 'Not before', section: 'times',
     },
     endTime: {
-      flag: '--end <time>', help: 'latest time, inclusive',
+      flag: '--end <time>', syntax: 'timeOrDate',
+      help: 'latest time, inclusive; a date includes that whole day',
       label: 'Not after', section: 'times',
     },
     endDate: { since: 17, byHand: '--end' },

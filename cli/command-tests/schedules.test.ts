@@ -113,6 +113,7 @@ describe('definitions', () => {
 
   test('update: only what is named, and what is cleared', async () => {
     node.answers = {
+      GetSchedule: { schedule: schedule('s') },
       UpdateSchedule: { schedule: schedule('s'), inFlightAttempt: { attemptNumber: 2 } },
     }
     const args = ['schedule', 'update', 's', '--every', '10m', '--max-attempts', '4']
@@ -133,6 +134,8 @@ describe('definitions', () => {
       'spec.end_time',
       'jitter',
       'spec.cron',
+      'spec.rrules',
+      'spec.times',
     ])
     assert.equal(updatePendingTasks, true)
     assert.equal((changed as Fields)['etag'], 'v7')

@@ -19,7 +19,15 @@ export const calendarCommands = [
       'calendar create holidays --ics-url https://example.com/holidays.ics',
     ],
   }),
-  standard.update({ sampleOption: '--day', sampleClear: 'day,weekday' }),
+  standard.update({
+    sampleOption: '--day',
+    sampleClear: 'day,weekday',
+    examples: [
+      'calendar update holidays --day "2028-04-14=Good Friday" --remove-day 2027-03-26',
+      'calendar update holidays --clear weekday --weekday fri,sat',
+    ],
+    notes: '--day, --every-year and --weekday add to their lists. With --clear they replace them.',
+  }),
   command({
     usage: 'refresh <id>',
     summary: 'fetch the subscribed iCalendar file now',

@@ -1,12 +1,12 @@
 // `schedctl schedule create|update|get|list|count`.
 
 import type { MessageOutputs } from '#proto'
-import type { SchedulerError } from '#sdk'
 import { clearOption, addClearedPaths } from '../options/clear-option.ts'
 import { command, type Options } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { assertChanges, flags } from '../options/request-options.ts'
 import { lacksContentType } from '../options/kept-settings.ts'
+import { parseListEdits, retryLostRaces } from '../options/list-edits.ts'
 import { chooseNewIds } from '../options/new-id.ts'
 import { Output } from '../output/output.ts'
 import { announceUpdatedTasks } from '../options/schedule-counts.ts'
@@ -24,6 +24,13 @@ import {
   parseScheduleOptions,
   scheduleOptions,
 } from '../options/schedule-options.ts'
+import {
+  completeTimes,
+  needsStoredTimes,
+  timesEditOptions,
+  timesFields,
+} from '../options/schedule-times-change.ts'
+import { adoptScheduleZone, findSchedule } from '../options/schedule-zone.ts'
 import type { Session } from '../session/session.ts'
 import { assertTarget } from '../options/task-options.ts'
 import { spanToMs } from '../input/times.ts'
@@ -45,6 +52,7 @@ const createOptions = {
 
 const updateOptions = {
   ...scheduleOptions,
+  ...timesEditOptions,
   ...clearOption('end,jitter,exclude-cron'),
   '--pending-tasks': 'apply the new template to its waiting tasks too',
   '--allow-missing': 'create the schedule if it does not exist',
@@ -69,7 +77,12 @@ export const scheduleCommands = [
     usage: 'update <id>',
     summary: 'change the given fields of a schedule',
     options: updateOptions,
-    examples: ['schedule update report --cron "0 10 * * 1-5" --clear end'],
+    examples: [
+      'schedule update report --cron "0 10 * * 1-5" --clear end',
+      'schedule update report --exclude-time 2027-12-24 --end 2028-03-31',
+    ],
+    notes:
+      '--cron, --every and --rrule replace the timing. If it has several kinds, give or clear each.',
     run: update,
   }),
   command({
@@ -155,24 +168,43 @@ async function update(
   options: Options<typeof updateOptions>,
   scheduleId: string,
 ): Promise<void> {
-  const { write, show, done, out, namespace } = session
+  const { call, show, done, out, namespace } = session
+  await adoptScheduleZone(session, scheduleId, [Reflect.get(options, 'start')])
   const { schedule: changes, paths: set } = await parseScheduleOptions(options)
-  const paths = addClearedPaths(set, options.clear, { of: 'a schedule', paths: pathsOfOptions })
+  const edits = parseListEdits(timesFields, options)
+  const named = [...new Set([...set, ...edits.map(({ path }) => path)])]
+  const clearable = { of: 'a schedule', paths: pathsOfOptions, adding: ['exclude-time'] }
+  const paths = addClearedPaths(named, options.clear, clearable)
   assertChanges(paths, '--every 10m or --clear end')
-  if (paths.includes('callbacks') || lacksContentType(options)) {
-    keepStoredSettings(changes, await findSchedule(session, scheduleId), options)
+  const times = {
+    spec: changes.spec ?? {},
+    paths,
+    edits,
+    isRepeat: options.requestId !== undefined,
   }
-  const request = {
-    schedule: { ...changes, namespace, scheduleId, etag: options.etag ?? '' },
-    updateMask: { paths },
-    validateOnly: options.dryRun === true,
-    updatePendingTasks: options.pendingTasks === true,
-    allowMissing: options.allowMissing === true,
+  const keepsSettings = paths.includes('callbacks') || lacksContentType(options)
+  const readAndWrite = async () => {
+    const mustRead = keepsSettings || needsStoredTimes(times)
+    const stored = mustRead ? await findSchedule(session, scheduleId) : undefined
+    const { spec, paths: mask } = completeTimes(times, stored?.spec)
+    if (keepsSettings) keepStoredSettings(changes, stored, options)
+    const readEtag = edits.length > 0 && options.etag === undefined ? stored?.etag : undefined
+    const request = {
+      schedule: { ...changes, spec, namespace, scheduleId, etag: options.etag ?? readEtag ?? '' },
+      updateMask: { paths: mask },
+      validateOnly: options.dryRun === true,
+      updatePendingTasks: options.pendingTasks === true,
+      allowMissing: options.allowMissing === true,
+    }
+    if (request.updatePendingTasks) await announceUpdatedTasks(session, scheduleId)
+    // A repeated edit reads another etag, and the server refuses a request id that comes with other
+    // content. The repeat can safely be a new request, because an edit is idempotent.
+    const requestId = options.requestId && [options.requestId, readEtag].filter(Boolean).join('-')
+    return await call('UpdateSchedule', request, { requestId })
   }
-  if (request.updatePendingTasks) await announceUpdatedTasks(session, scheduleId)
-  const response = await write('UpdateSchedule', request).catch(rethrowWithOptionNames)
+  const response = await retryLostRaces(options, readAndWrite).catch(rethrowWithOptionNames)
   const { schedule } = response
-  if (request.validateOnly) {
+  if (options.dryRun) {
     out.note(`schedule ${scheduleId} would be changed (dry run)`)
     return await show(scheduleKind, schedule)
   }
@@ -180,19 +212,6 @@ async function update(
   const summary = `schedule/${scheduleId} changed: ${paths.join(', ')}${nextRun}`
   await done(scheduleKind, schedule, summary)
   noteInFlight(out, response, 'continues with the old definition')
-}
-
-async function findSchedule(
-  { call, namespace }: Session,
-  scheduleId: string,
-): Promise<MessageOutputs['Schedule'] | undefined> {
-  try {
-    return (await call('GetSchedule', { namespace, scheduleId })).schedule ?? undefined
-  } catch (error) {
-    // The update reports a missing schedule itself, or creates it with --allow-missing.
-    if ((error as Partial<SchedulerError>).code === 'SCHEDULE_NOT_FOUND') return undefined
-    throw error
-  }
 }
 
 export function describeNextRun(out: Output, schedule: MessageOutputs['Schedule'] | null): string {

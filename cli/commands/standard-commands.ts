@@ -12,6 +12,14 @@ import {
 } from '#proto/fields'
 import type { MethodName } from '#sdk'
 import { clearOption, addClearedPaths } from '../options/clear-option.ts'
+import {
+  applyListEdit,
+  type Entry,
+  type ListEdit,
+  listEditOptions,
+  parseListEdits,
+  retryLostRaces,
+} from '../options/list-edits.ts'
 import { assertChanges, flags } from '../options/request-options.ts'
 import {
   type Definition,
@@ -99,7 +107,7 @@ export class StandardCommands<Name extends ResourceName> {
   }
 
   update<Table extends OptionTable>(this: Editable, spec: UpdateSpec<Table>): Registration {
-    const { noun, field } = this.names
+    const { noun } = this.names
     const mutable = offeredFields(this.name).filter(({ isImmutable }) => !isImmutable)
     return command({
       usage: 'update <id>',
@@ -107,22 +115,27 @@ export class StandardCommands<Name extends ResourceName> {
       ...spec,
       options: {
         ...listWriteOptions(spec, mutable),
+        ...listEditOptions(mutable),
         ...(spec.sampleClear !== undefined && clearOption(spec.sampleClear)),
         ...flags.etag,
       },
       run: async (session, options, id) => {
         const given = await (spec.read?.(options as never, session, id) ??
           readDefinition(this.name, options))
-        const clearable = { of: `a ${noun}`, paths: listClearablePaths(this.name) }
-        const paths = addClearedPaths(given.paths, options.clear, clearable)
+        const edits = parseListEdits(mutable, options)
+        const set = [...new Set([...given.paths, ...edits.map(({ path }) => path)])]
+        const adding = mutable.map(({ addedBy }) => addedBy)
+        const clearable = { of: `a ${noun}`, paths: listClearablePaths(this.name), adding }
+        const paths = addClearedPaths(set, options.clear, clearable)
         assertChanges(paths, spec.sampleOption)
-        const resource = {
-          ...given.message,
-          ...this.identify(session, id),
-          etag: options.etag ?? '',
-        }
-        const request = { [field]: resource, updateMask: { paths } }
-        const updated = await this.send(session, 'Update', request)
+        const change = { ...given.message, ...this.identify(session, id), etag: options.etag ?? '' }
+        const write = (resource: object) =>
+          this.send(session, 'Update', { [this.names.field]: resource, updateMask: { paths } })
+        const updated = await (edits.length === 0
+          ? write(change)
+          : retryLostRaces(options, async () =>
+              write(await this.editLists(session, id, change, edits)),
+            ))
         if (session.given.dryRun)
           return session.out.note(`${noun} ${id} would be changed (dry run)`)
         await this.report(session, updated as never, `${noun}/${id} changed: ${paths.join(', ')}`)
@@ -163,6 +176,31 @@ export class StandardCommands<Name extends ResourceName> {
         session.out.line(`${this.names.noun}/${id} deleted`)
       },
     })
+  }
+
+  /** Completes a change with the edited lists, and with the etag of the version that they are of. */
+  private async editLists(
+    session: Session,
+    id: string,
+    change: Json,
+    edits: readonly ListEdit[],
+  ): Promise<object> {
+    const read = await session.callQuietly(
+      `Get${this.name}` as MethodName,
+      this.identify(session, id),
+    )
+    const stored = (read as Json)[this.names.field] as Json
+    const isRepeat = session.given.requestId !== undefined
+    const lists = edits.map((edit) => {
+      const { path } = edit.field
+      // An uploaded iCalendar file replaces a calendar's dates, and the options add to the file's.
+      const isReplaced = change['ics'] !== undefined && path !== 'weekdays'
+      return [
+        path,
+        applyListEdit(isReplaced ? [] : (stored[path] as Entry[]), edit, isRepeat),
+      ] as const
+    })
+    return { ...change, ...Object.fromEntries(lists), etag: change['etag'] || stored['etag'] }
   }
 
   /** The fields by which a request names one resource. */

@@ -10,6 +10,7 @@ import {
   buildPayloadFields,
   validateShape,
   parseTimeOrRefuse,
+  translateEnd,
 } from './documents.ts'
 import {
   chooseFallbackZone,
@@ -117,12 +118,12 @@ function translateTiming(given: Scheduler, options: ImportOptions, notes: string
   // BullMQ still lists a scheduler that has reached its limit, with its last run in `next`. End the
   // schedule at that time, so that the run is not repeated.
   const isLast = Boolean(given.limit) && given.iterationCount === given.limit
-  const endMs = (isLast ? nextMs : undefined) ?? msOf(given.endDate)
+  const end = translateEnd((isLast ? nextMs : undefined) ?? given.endDate, msOf, notes)
   const pattern = given.pattern || given.cron || ''
   // Old versions return an interval in the place of the pattern.
   const everyMs = given.every || (/^\d+$/.test(pattern) ? Number(pattern) : 0)
   if (everyMs > 0) {
-    return { ...intervalTiming(everyMs, nextMs ?? given.offset ?? startMs ?? 0), startMs, endMs }
+    return { ...intervalTiming(everyMs, nextMs ?? given.offset ?? startMs ?? 0), startMs, ...end }
   }
   if (pattern === '') refuse('it has neither "pattern" nor "every"', 'add one of them')
   const cron = translateCron(splitCronFields(pattern, [5, 6]), dialects.bullmq, notes)
@@ -130,7 +131,7 @@ function translateTiming(given: Scheduler, options: ImportOptions, notes: string
     ...cron,
     // A pattern first runs after its startDate, never at it.
     startMs: startMs && startMs + 1,
-    endMs,
+    ...end,
     timeZone: given.tz || chooseFallbackZone('its Node process', options, notes),
   }
 }

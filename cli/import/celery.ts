@@ -9,6 +9,7 @@ import {
   buildPayloadFields,
   validateShape,
   parseTimeOrRefuse,
+  translateEnd,
 } from './documents.ts'
 import {
   chooseFallbackZone,
@@ -180,7 +181,7 @@ function translateTiming(given: BeatEntry, options: ImportOptions, notes: string
   const msOf = (time: unknown): number | undefined =>
     typeof time === 'string' ? parseTimeOrRefuse(time, options.timeZone) : undefined
   // If "expires" is an absolute time, Celery drops all later runs, so it acts as an end time.
-  const bounds = { startMs: msOf(given.start), endMs: msOf(given.end ?? expires) }
+  const bounds = { startMs: msOf(given.start), ...translateEnd(given.end ?? expires, msOf, notes) }
   if (at !== undefined)
     return { atMs: parseTimeOrRefuse(at, options.timeZone), timeZone: 'UTC', ...bounds }
   if (seconds !== undefined) {

@@ -2,11 +2,11 @@
 // loop in a shell writes them. Also checks the shape of each entry.
 
 import { z } from 'zod'
-import { readTime } from '#proto/read'
+import { readDate, readTime } from '#proto/read'
 import { errorMessage } from '../process/failure.ts'
 import type { Json } from '../output/output.ts'
 import { Source, SourceError, type SourceOptions } from '../resource-files/yaml-source.ts'
-import { refuse } from './draft.ts'
+import { refuse, type Timing } from './draft.ts'
 
 export const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -114,6 +114,21 @@ export const count = integer.pipe(z.int().min(0))
 export function parseTimeOrRefuse(text: string, timeZone?: string): number {
   const read = readTime(text, { timeZone })
   return read.ok ? read.value : refuse(read.wrong, read.howToFix)
+}
+
+/**
+ * Translates the end of an entry, with `msOf` for a time. A date includes its whole day, as it does
+ * everywhere in schedd. The sources take it as midnight, so that gets a note (IMPORT-1).
+ */
+export function translateEnd<Value>(
+  value: Value,
+  msOf: (value: Value) => number | undefined,
+  notes: string[],
+): Pick<Timing, 'endMs' | 'endDate'> {
+  const endDate = typeof value === 'string' ? readDate(value) : undefined
+  if (endDate === undefined) return { endMs: msOf(value) }
+  notes.push(`Its end has no time of day, so it runs through ${endDate} in the schedule's zone.`)
+  return { endDate }
 }
 
 /**

@@ -34,6 +34,8 @@ export interface Timing {
   readonly atMs?: number
   readonly startMs?: number | undefined
   readonly endMs?: number | undefined
+  /** The last day, if the source gives its end without a time of day. */
+  readonly endDate?: string
   readonly timeZone: string
   readonly gap?: 'SKIP'
   readonly overlap?: 'LAST' | 'BOTH'

@@ -11,6 +11,7 @@ import {
   buildPayloadFields,
   validateShape,
   parseTimeOrRefuse,
+  translateEnd,
 } from './documents.ts'
 import {
   clampDuration,
@@ -161,7 +162,7 @@ function translateTiming(given: Definition, notes: string[]): Timing {
     if (typeof value === 'number') return Math.round(value * 1_000)
     return value ? parseTimeOrRefuse(value) : undefined
   }
-  const range = { startMs: msOf(given.StartDate), endMs: msOf(given.EndDate) }
+  const range = { startMs: msOf(given.StartDate), ...translateEnd(given.EndDate, msOf, notes) }
   const [, kind, inner = ''] = /^(at|rate|cron)\s*\((.*)\)$/.exec(expression.trim()) ?? []
   // EventBridge ignores the start and end of a one-time schedule.
   if (kind === 'at') return { atMs: parseTimeOrRefuse(inner, timeZone), timeZone }

@@ -484,3 +484,19 @@ test('a damaged file is imported as valid resources or refused, and never crashe
   )
   await fc.assert(property, { numRuns: 150 })
 })
+
+test('an end without a time of day includes that day, with a note', () => {
+  const entry = {
+    key: 'a',
+    name: 'a',
+    pattern: '0 12 * * *',
+    tz: 'Asia/Tokyo',
+    endDate: '2027-01-02',
+  }
+  const { schedules, text } = importedOne('bullmq', entry)
+  has(schedules[0], { spec: { endDate: '2027-01-02', timeZone: 'Asia/Tokyo' } })
+  assert.match(
+    text,
+    /next: Fri 2027-01-01 12:00, Sat 2027-01-02 12:00\n[^]*runs through 2027-01-02/,
+  )
+})

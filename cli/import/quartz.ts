@@ -11,6 +11,7 @@ import {
   buildPayloadFields,
   validateShape,
   parseTimeOrRefuse,
+  translateEnd,
 } from './documents.ts'
 import {
   chooseFallbackZone,
@@ -125,13 +126,14 @@ function translateTiming(given: Trigger, options: ImportOptions, notes: string[]
     if (/^\d{18}$/.test(value)) return Number((BigInt(value) - ticksAt1970) / 10_000n)
     return parseTimeOrRefuse(value, /(Z|[+-]\d\d:\d\d)$/.test(value) ? undefined : machineZone())
   }
-  const [startMs, endMs] = [msOf(given.start_time), msOf(given.end_time)]
+  const startMs = msOf(given.start_time)
+  const end = translateEnd(given.end_time, msOf, notes)
   if (given.start_delay) notes.push('Its delay after the start of the application is not kept.')
   if (type === 'CRON') {
     const fields = splitCronFields(given.cron_expression ?? '', [6, 7])
     const timeZone = toIanaZone(given.time_zone_id ?? machineZone(), notes)
     const cron = translateCron(fields, dialects.quartz, notes)
-    return { ...cron, startMs, endMs, timeZone, gap: 'SKIP', overlap: 'LAST' }
+    return { ...cron, startMs, ...end, timeZone, gap: 'SKIP', overlap: 'LAST' }
   }
   if (type !== 'SIMPLE') {
     refuse(
@@ -148,9 +150,10 @@ function translateTiming(given: Trigger, options: ImportOptions, notes: string[]
     notes.push('It counted from each start of the application; here the times are fixed.')
   }
   const lastMs = repeats > 0 && startMs !== undefined ? startMs + repeats * everyMs : Infinity
-  const untilMs = Math.min(lastMs, endMs ?? Infinity)
+  // An interval's zone is UTC, so that is where a last day ends.
+  const endMs = end.endDate ? Date.parse(`${end.endDate}T23:59:59.999Z`) : (end.endMs ?? Infinity)
   const timing = intervalTiming(everyMs, startMs ?? 0)
-  return { ...timing, startMs, endMs: untilMs === Infinity ? undefined : untilMs }
+  return { ...timing, startMs, ...(lastMs < endMs ? { endMs: lastMs } : end) }
 }
 
 /** The names of misfire instructions, in the order of their numbers from -1. */

@@ -5,6 +5,12 @@ import { UsageError } from '../process/failure.ts'
 /** The field path of each option, by its name without dashes. */
 export type OptionPaths = Readonly<Record<string, string>>
 
+interface Clearable {
+  readonly of: string
+  readonly paths: OptionPaths
+  readonly adding?: readonly (string | undefined)[]
+}
+
 export const clearOption = (example: string) => ({
   '--clear <options>': `options to unset, for example ${example}`,
 })
@@ -17,13 +23,14 @@ export const listClearedOptions = (text = ''): string[] =>
 
 /**
  * Returns the update mask, which has the paths in `set` and the paths that `--clear a,b` unsets.
+ * An option in `adding` adds to a list, so with `--clear` it gives the whole list.
  */
 export function addClearedPaths(
   set: readonly string[],
   text: string | undefined,
-  { of, paths }: { readonly of: string; readonly paths: OptionPaths },
+  { of, paths, adding = [] }: Clearable,
 ): string[] {
-  const cleared = listClearedOptions(text).map((name) => {
+  const cleared = listClearedOptions(text).flatMap((name) => {
     const path = Object.hasOwn(paths, name) ? paths[name] : undefined
     if (path === undefined) {
       throw new UsageError(
@@ -32,7 +39,8 @@ export function addClearedPaths(
         'name some of them, separated by commas',
       )
     }
-    if (!set.includes(path)) return path
+    if (!set.includes(path)) return [path]
+    if (adding.includes(name)) return []
     throw new UsageError(
       `--clear: ${path} is given a value, too`,
       'an option either sets or clears',

@@ -1,7 +1,7 @@
 // The options that define a schedule, and their conversion to a message and its update mask.
 
 import type { Callback, MessageOutputs, Schedule, ScheduleSpec } from '#proto'
-import { offeredFields } from '#proto/fields'
+import { offeredFields, separateDates } from '#proto/fields'
 import type { SchedulerError } from '#sdk'
 import { listClearedOptions, type OptionPaths } from './clear-option.ts'
 import type { Options } from '../session/command.ts'
@@ -41,7 +41,7 @@ type ScheduleOptions = Options<typeof scheduleOptions>
 
 /** Parses the options that say when a schedule runs. Omitted options set no field. */
 export const parseScheduleSpec = (options: object): ScheduleSpec =>
-  parseFieldOptions(timesOptions, options).message
+  separateDates(parseFieldOptions(timesOptions, options).message)
 
 export const hasTimes = (spec: ScheduleSpec | null | undefined): boolean =>
   (spec?.cron ?? spec?.intervals ?? spec?.rrules ?? spec?.times) !== undefined
@@ -53,6 +53,7 @@ export async function parseScheduleOptions(
   const template = await parseTaskDefinition(templateOptions, options, purpose)
   const { message, paths } = parseFieldOptions(ownOptions, options, purpose)
   const schedule: Schedule = { spec: {}, catchup: {}, pausePolicy: {}, ...message }
+  schedule.spec = separateDates(schedule.spec ?? {})
   // Fill in the same defaults as the SDK, so that --allow-existing recognises a schedule that the
   // SDK created as identical.
   schedule.jitter &&= { mode: 'JITTER_MODE_STABLE', ...schedule.jitter }
@@ -135,7 +136,11 @@ export function rethrowWithOptionNames(error: unknown): never {
 
 /** Finds the option that sets a request field, such as `--cron` for `schedule.spec.cron[0]`. */
 function findOptionForField(field: string): string | undefined {
-  const plain = field.replace(/^schedule\.(?=.)/, '').replaceAll(/\[\d+\]/g, '')
+  const plain = field
+    .replace(/^schedule\.(?=.)/, '')
+    .replaceAll(/\[\d+\]/g, '')
+    // Dates are given to the options for times.
+    .replace(/^(spec\.(?:end|exclude))_date/, '$1_time')
   let best = ''
   let bestPath = ''
   for (const [name, path] of Object.entries(pathsOfOptions)) {

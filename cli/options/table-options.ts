@@ -10,6 +10,7 @@ import {
   type Syntax,
   weekdayNames,
 } from '#proto/fields'
+import { readDate } from '#proto/read'
 import { parseUpdatedPairs } from '../input/name-value-pairs.ts'
 import { parseDuration, parseTime, type Span, msToSpan } from '../input/times.ts'
 import {
@@ -54,14 +55,24 @@ export function tableOptions(fields: readonly OfferedField[], below = ''): Field
   return options
 }
 
-function chooseReader(field: ListedField): Read {
+export function chooseReader(field: ListedField): Read {
   if (field.syntax !== undefined) return syntaxReaders[field.syntax]
   return field.isList ? createListReader(field) : createValueReader(field)
 }
 
+const parseTimestamp = (text: string, option: string): Span =>
+  msToSpan(parseTime(text, option).getTime())
+
+/** A date stays a text, which schedule-options.ts moves to the field for whole days. */
+const parseTimeOrDate = (text: string, option: string): Span | string =>
+  readDate(text) ?? parseTimestamp(text, option)
+
 const syntaxReaders: Readonly<Record<Syntax, Read>> = {
   words: asGiven,
   days: (texts: readonly string[]) => texts.map(parseDay),
+  timeOrDate: parseTimeOrDate,
+  timesOrDates: (texts: readonly string[], option) =>
+    texts.map((text) => parseTimeOrDate(text, option)),
   weekdays: (texts: readonly string[], option) => [
     ...new Set(texts.flatMap((text) => parseCommaList(text, option)).map(parseWeekday)),
   ],
@@ -104,7 +115,7 @@ const readers: Readonly<Record<string, Read>> = {
   double: parseOptionalNumber,
   map: parseUpdatedPairs,
   Duration: parseSpan,
-  Timestamp: (text, option) => msToSpan(parseTime(text, option).getTime()),
+  Timestamp: parseTimestamp,
   WorkerTarget: (handler: string | true) => (handler === true ? {} : { handler }),
   QueueTarget: parseDestination,
   IntervalSpec: parseInterval,

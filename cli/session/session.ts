@@ -41,6 +41,7 @@ export class Session {
   readonly signal: AbortSignal
   private opening: Promise<SchedulerClient> | undefined
   private client: SchedulerClient | undefined
+  private isQuiet = false
 
   constructor(parsed: Command, settings: Settings, signal: AbortSignal) {
     this.parsed = parsed
@@ -53,7 +54,7 @@ export class Session {
 
   /** Returns the client. The SDK is loaded on first use. */
   readonly connect = async (): Promise<SchedulerClient> =>
-    (this.client = await (this.opening ??= openClient(this.settings)))
+    (this.client = await (this.opening ??= openClient(this.settings, () => this.isQuiet)))
 
   /** Calls an API method within --timeout. */
   readonly call = async <M extends MethodName>(
@@ -67,6 +68,15 @@ export class Session {
     return client.call(method, request, options).finally(() => {
       this.out.verbose(`${method}: ${(performance.now() - startedAt).toFixed(1)} ms`)
     })
+  }
+
+  /**
+   * Works like `call`, but prints no warnings. A command that reads a calendar in order to add next
+   * year's days should not warn that its days have run out.
+   */
+  readonly callQuietly = <M extends MethodName>(method: M, request: RequestOf<M>) => {
+    this.isQuiet = true
+    return this.call(method, request).finally(() => (this.isQuiet = false))
   }
 
   /** Works like `call`, but sends the command's --request-id, so that a rerun is idempotent. */
@@ -204,10 +214,13 @@ export function reportFailure({ what, why, remedy, exitCode }: Failure): void {
   process.exitCode = exitCode
 }
 
-export async function openClient(settings: Settings): Promise<SchedulerClient> {
+export async function openClient(
+  settings: Settings,
+  isQuiet = (): boolean => false,
+): Promise<SchedulerClient> {
   const { SchedulerClient: Client } = await import('#sdk/client')
   const { namespace, timeoutMs: deadlineMs } = settings
-  const onWarning = createWarningPrinter()
+  const onWarning = createWarningPrinter(isQuiet)
   const { readClientSecurity } = await import('../settings/client-security.ts')
   const options = { namespace, deadlineMs, onWarning, ...readClientSecurity(settings) }
   return await connectToAnyMember(settings, (endpoints) => new Client({ endpoints, ...options }))
@@ -219,9 +232,10 @@ const warningsRememberedMax = 1_000
  * Returns a function that prints each distinct warning once. Every task of a file or an outbox may
  * cause the same warning.
  */
-function createWarningPrinter(): (warning: Warning) => void {
+function createWarningPrinter(isQuiet: () => boolean): (warning: Warning) => void {
   const printed = new Set<string>()
   return ({ field, message }) => {
+    if (isQuiet()) return
     const text = `warning: ${field.replace(/^tasks\[\d+\]/, 'task')}: ${message}\n`
     if (!printed.has(text)) process.stderr.write(text)
     if (printed.size < warningsRememberedMax) printed.add(text)

@@ -6,6 +6,7 @@ import { describe, test } from 'node:test'
 import * as fc from '#fast-check'
 import {
   readChoice,
+  readDate,
   readDuration,
   type Reading,
   readInteger,
@@ -211,4 +212,30 @@ describe('text', () => {
   test('what is no UTF-8 is refused with a remedy', () => {
     refused(readText(bytes('a: 1\ncity: Zürich', 'latin1')), /not UTF-8/, /iconv/)
   })
+})
+
+test('a date begins with its first instant, also where the clocks change at midnight', () => {
+  const cases = [
+    ['2025-09-07', 'America/Santiago', '2025-09-07T04:00Z'],
+    ['7.9.2025', 'America/Santiago', '2025-09-07T04:00Z'],
+    ['2025-11-02', 'America/Havana', '2025-11-02T04:00Z'],
+  ] as const
+  for (const [text, timeZone, first] of cases) {
+    assert.deepEqual(readMoment(text, { timeZone }), {
+      ok: true,
+      value: { atMs: Date.parse(first) },
+    })
+  }
+  const texts = [
+    'Mar 10, 2029',
+    '2029-03-10T00:00',
+    '2029-03-10Z',
+    '2029-02-30',
+    '03/04/2029',
+    '5m',
+  ]
+  assert.deepEqual(
+    texts.flatMap((text) => readDate(text) ?? []),
+    ['2029-03-10'],
+  )
 })

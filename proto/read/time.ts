@@ -3,8 +3,8 @@
 
 import { readDuration } from './duration.ts'
 import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
-import { findOffsets, interpretAsUtc, type WallTime } from './wall-time.ts'
-import { spellOutTime } from './written-time.ts'
+import { findOffsets, findStartOfDay, interpretAsUtc, type WallTime } from './wall-time.ts'
+import { isDateAlone, spellOutTime } from './written-time.ts'
 import { checkZoneAbbreviation } from './zone-name.ts'
 
 export interface TimeOptions {
@@ -49,15 +49,23 @@ export function readTime(text: string, { timeZone }: TimeOptions = {}): Reading<
     return unreadable(`${quoteInput(text)} does not exist`, explainInvalidDate(wall))
   const wallMs = isLeapSecond ? utcMs + 1_000 : utcMs
   if (zone !== undefined) return withOffset(wallMs, zone, text)
-  if (timeZone !== undefined) return resolveInZone(wallMs, timeZone, text)
-  const full = isDateAlone(found) ? `${text.trim()}T00:00:00` : text.trim().replace(' ', 'T')
+  const isDay = found[4] === undefined
+  if (timeZone !== undefined) return resolveInZone(wallMs, timeZone, text, isDay)
+  const full = isDay ? `${text.trim()}T00:00:00` : text.trim().replace(' ', 'T')
   return unreadable(
     `${quoteInput(text)} does not say in which time zone it is`,
     `write ${full}Z for UTC, or an offset as in ${full}+02:00`,
   )
 }
 
-const isDateAlone = (found: RegExpExecArray): boolean => found[4] === undefined
+/**
+ * Parses a date without a time of day, such as `2035-01-31` or `31.01.2035`, to `YYYY-MM-DD`.
+ * Returns undefined for any other text, and for a day that does not exist or is ambiguous.
+ */
+export function readDate(text: string): string | undefined {
+  const spelled = isDateAlone(text) ? spellOutTime(text) : undefined
+  return spelled?.ok && readTime(`${spelled.value}Z`).ok ? spelled.value.slice(0, 10) : undefined
+}
 
 function explainInvalidDate({ year, month, day }: WallTime): string {
   const days = new Date(Date.UTC(year, month, 0)).getUTCDate()
@@ -82,7 +90,12 @@ function withOffset(wallMs: number, zone: string, text: string): Reading<number>
   return readAs(zone.startsWith('-') ? wallMs + offsetMs : wallMs - offsetMs)
 }
 
-function resolveInZone(wallMs: number, timeZone: string, text: string): Reading<number> {
+function resolveInZone(
+  wallMs: number,
+  timeZone: string,
+  text: string,
+  isDay: boolean,
+): Reading<number> {
   const abbreviated = checkZoneAbbreviation(timeZone)
   if (abbreviated !== undefined) return unreadable(abbreviated.wrong, abbreviated.howToFix)
   const offsets = findOffsets(wallMs, timeZone)
@@ -92,6 +105,7 @@ function resolveInZone(wallMs: number, timeZone: string, text: string): Reading<
       'write an IANA name such as Europe/Berlin, or UTC',
     )
   }
+  if (isDay) return readAs(findStartOfDay(wallMs, timeZone))
   const [first, second] = offsets
   if (first === undefined) {
     return unreadable(
@@ -145,7 +159,7 @@ export function readMoment(text: string, options: TimeOptions = {}): Reading<Mom
   }
   const spelled = pattern.test(trimmed) ? readAs(text) : spellOutTime(text)
   if (spelled?.ok === false) return spelled
-  const time = readTime(spelled?.value ?? text, options)
+  const time = readTime(readDate(text) ?? spelled?.value ?? text, options)
   if (time.ok) return readAs({ atMs: time.value })
   if (spelled !== undefined) return time
   return unreadable(time.wrong, `write a time, ${example}, or one from now on: "in 5m", +90s`)

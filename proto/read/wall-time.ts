@@ -39,6 +39,18 @@ export function findOffsets(wallUtcMs: number, timeZone: string): readonly numbe
   return offsets.filter((offset) => offsetAt(format, wallUtcMs - offset) === offset)
 }
 
+/**
+ * Returns the first instant of the day whose midnight is given. Some zones change their clocks at
+ * midnight, so that it comes twice or not at all. Returns NaN for an unknown zone.
+ */
+export function findStartOfDay(midnightUtcMs: number, timeZone: string): number {
+  // If midnight is skipped, the day begins when the clocks of the day before would have shown it.
+  const [offset = Number.NaN] = [midnightUtcMs, midnightUtcMs - dayMs].flatMap(
+    (wallMs) => findOffsets(wallMs, timeZone) ?? [],
+  )
+  return midnightUtcMs - offset
+}
+
 /** The last formatter is cached: creating one is slow, and a file has many times in one zone. */
 let last:
   | { readonly timeZone: string; readonly format: Intl.DateTimeFormat | undefined }

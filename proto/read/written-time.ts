@@ -34,8 +34,7 @@ const shortYearUntil = 70
  * them. Returns undefined if the text does not have the form of a date.
  */
 export function spellOutTime(text: string, order?: DateOrder): Reading<string> | undefined {
-  // Spreadsheets put a narrow space before AM and PM.
-  const parts: Parts | undefined = pattern.exec(text.trim().replaceAll(/\s+/g, ' '))?.groups
+  const parts = splitParts(text)
   const clock = parts && formatClock(parts)
   if (parts === undefined || clock === undefined) return undefined
   const orders = listPossibleOrders(parts, order)
@@ -54,6 +53,16 @@ export function spellOutTime(text: string, order?: DateOrder): Reading<string> |
   }
   return readAs(`${date}T${clock}${parts['zone']?.toUpperCase() ?? ''}`)
 }
+
+/** Returns whether the text has the form of a date, with neither a time of day nor an offset. */
+export function isDateAlone(text: string): boolean {
+  const parts = splitParts(text)
+  return parts !== undefined && (parts['hour'] ?? parts['zone']) === undefined
+}
+
+/** Spreadsheets put a narrow space before AM and PM. */
+const splitParts = (text: string): Parts | undefined =>
+  pattern.exec(text.trim().replaceAll(/\s+/g, ' '))?.groups
 
 function listPossibleOrders({ a = '', b = '', c = '', separator = '' }: Parts, given?: DateOrder) {
   const isName = (part: string): boolean => /^[a-z]/i.test(part)

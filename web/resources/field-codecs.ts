@@ -4,6 +4,7 @@
 
 import {
   fieldAt,
+  findStartOfDay,
   formatDestinationText,
   type ListedField,
   parseDestinationText,
@@ -91,6 +92,32 @@ export function parseTimeField(
   if (time !== undefined) return time
   throw new FieldError(name, `${label}: "${text}" is not a time such as 2027-01-31 15:00.`)
 }
+
+const isDate = (text: string): boolean => /^\d{4}-\d\d-\d\d$/.test(text)
+
+/** Like {@link parseTimeField}, but a date means the start of that day in a schedule's zone. */
+export function parseScheduleTime(
+  text: string,
+  field: Pick<Field, 'name' | 'label'>,
+  timeZone = 'UTC',
+): string {
+  const time = parseTimeField(text, field)
+  const date = text.trim()
+  return isDate(date) ? new Date(findStartOfDay(Date.parse(date), timeZone)).toJSON() : time
+}
+
+/** A date is sent as it is, so that the server takes its whole day in the schedule's zone. */
+function parseTimeOrDate(text: string, field: Field): string {
+  const time = parseTimeField(text, field)
+  return isDate(text) ? text : time
+}
+
+export const timeOrDate: Codec = {
+  show: (value: string) => (isDate(value) ? value : editableTime(value)),
+  read: parseTimeOrDate,
+  words: parseTimeOrDate,
+}
+export const timesOrDates: Codec = createListCodec(timeOrDate, false)
 
 /**
  * Builds the codec for a map, with one pair per line. An update through schedctl keeps the entries

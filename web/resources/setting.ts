@@ -11,6 +11,8 @@ export interface Setting extends Field {
   readonly codec?: Codec
   /** The name of the equivalent schedctl option, without the leading dashes. */
   readonly option?: string
+  /** Whether that option adds to a list in an update, and replaces it only with `--clear`. */
+  readonly isAdding?: boolean
   /**
    * Whether the setting exists only in the form, for example to choose which other settings are
    * shown. It is not sent as a field.
@@ -151,7 +153,10 @@ export function buildSettingOptions(
     const words = written === '' ? [] : (codec.words?.(written, setting) ?? written)
     const removals = codec.removals?.(readFieldText(setting, before), written, setting) ?? []
     if (removals.length > 0) return { [option]: [words, removals].flat().map(String) }
-    if (written !== '') return { [option]: words }
+    if (written !== '') {
+      if (setting.isAdding && losesEntries(setting, before, [words].flat())) cleared.push(option)
+      return { [option]: words }
+    }
     if (codec.unset === undefined) cleared.push(option)
     return codec.unset?.(option) ?? {}
   })
@@ -160,4 +165,9 @@ export function buildSettingOptions(
     ...options,
     cleared.length > 0 && { clear: cleared.join() },
   ) as CommandOptions
+}
+
+function losesEntries(setting: Setting, before: Values, words: readonly unknown[]): boolean {
+  const old = [setting.codec?.words?.(readFieldText(setting, before), setting) ?? []].flat()
+  return old.some((word) => !words.includes(word))
 }

@@ -2,6 +2,7 @@
 
 import { type Syntax, weekdayNames } from '#proto/fields'
 import type { Message } from '../messages.ts'
+import { timeOrDate, timesOrDates } from './field-codecs.ts'
 import { type Codec, codecs, type Setting } from './setting.ts'
 
 type Day = Message<'CalendarDay'>
@@ -70,6 +71,8 @@ const pairs: Codec = {
 export const syntaxes: Readonly<Record<Syntax, Partial<Setting>>> = {
   words: { codec: codecs.list },
   days: { codec: days, isLong: true, isHalf: false },
+  timeOrDate: { codec: timeOrDate },
+  timesOrDates: { codec: timesOrDates, isLong: true },
   weekdays: { codec: weekdays },
   longMap: { codec: pairs, isLong: true, isHalf: false },
   ics: { type: 'file', isHalf: false },

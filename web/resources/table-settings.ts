@@ -84,13 +84,18 @@ function showIfChosen(field: OfferedField, { isChosen }: Layout): Partial<Settin
  * schedule's own zone.
  */
 const InZone = (): string => `In ${zoneName()}.`
+const InZoneOrDay = (): string =>
+  `${InZone()} A date alone is that whole day in the schedule's zone.`
 
 function buildSetting(field: OfferedField): Setting {
   const { path: name, label = '', hint = '', option, type, isList, sets } = field
   const { note: help, isRequired = false, syntax } = field
   const isHalf = field.empty !== 'always' && help === undefined
   const setting = { name, label, hint, help, option, codec: chooseCodec(field), isHalf, isRequired }
-  if (syntax !== undefined) return { ...setting, ...syntaxes[syntax] }
+  if (syntax !== undefined) {
+    const look = type === 'Timestamp' && { hint: '2027-01-31 15:00', help: h(InZoneOrDay, {}) }
+    return { ...setting, ...syntaxes[syntax], ...look, isAdding: field.addedBy === option }
+  }
   if (type === 'bool' || sets !== undefined) return { ...setting, type: 'checkbox' }
   if (type === 'enum' && !isList) return { ...setting, choices: listEnumChoices(field) }
   const isLong = type === 'bytes' || type === 'map' || (isList === true && type !== 'Duration')

@@ -11,8 +11,7 @@ import { schedulePath } from './schedule-actions.ts'
 import {
   changedFields,
   buildScheduleChange,
-  hasBinaryPayload,
-  scheduleFields,
+  listEditFields,
   updateCommand,
   scheduleToFormValues,
 } from './schedule-values.ts'
@@ -52,13 +51,10 @@ export function EditSchedule(props: {
     await after()
     return `Schedule ${scheduleId} saved.`
   }
-  const fields = scheduleFields.filter(
-    ({ name }) => name !== 'taskTemplate.payload' || !hasBinaryPayload(opened),
-  )
   return h(Form, {
     title: `Edit schedule ${scheduleId}`,
     button: 'Save',
-    fields,
+    fields: listEditFields(opened),
     initial,
     close,
     send,

@@ -9,6 +9,7 @@ import { durationText } from '#web/resources/setting'
 import {
   buildScheduleChange,
   buildSpec,
+  listEditFields,
   listUncopiedScheduleParts,
   updateCommand,
   scheduleToFormValues,
@@ -138,4 +139,28 @@ test('any text is either sent or refused at its own field', async () => {
     }
   })
   await fc.assert(property, { numRuns: 1_000 })
+})
+
+test('a date is sent and shown as a date, and its command replaces the excluded days', () => {
+  const spec = { cron: ['0 2 * * *'], endDate: '2029-03-10', excludeDates: ['2029-03-08'] }
+  const before = { ...stored, spec }
+  const shown = scheduleToFormValues(before)
+  assert.deepEqual(
+    [shown['spec.endTime'], shown['spec.excludeTimes']],
+    ['2029-03-10', '2029-03-08'],
+  )
+  const typed = { 'spec.endTime': '2029-03-11', 'spec.excludeTimes': '2029-03-09' }
+  assert.deepEqual(buildScheduleChange(before, { ...shown, ...typed }), {
+    schedule: { spec: { excludeTimes: ['2029-03-09'], endTime: '2029-03-11' } },
+    updateMask: 'spec.excludeTimes,spec.excludeDates,spec.endTime,spec.endDate',
+  })
+  const command = '--exclude-time 2029-03-09 --end 2029-03-11 --clear exclude-time'
+  assert.equal(edit(before, typed)[2], command)
+})
+
+test('a timing that stays is in sight while the form is edited, and in its command', () => {
+  const before = { ...stored, spec: { rrules: ['FREQ=DAILY'] } }
+  assert.equal(listEditFields(before).find(({ name }) => name === 'spec.rrules')?.section, '')
+  const [mask, , options] = edit(before, { times: '@hourly' })
+  assert.deepEqual([mask, options], ['spec.cron', '--cron @hourly --rrule FREQ=DAILY'])
 })

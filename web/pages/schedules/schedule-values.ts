@@ -34,6 +34,9 @@ const changes: Record<string, Partial<table.Setting>> = {
     help: 'One per line, with exclude, only, next-day or previous-day.',
     isHalf: false,
   },
+  // Each of these fields shows times and dates, which the API keeps apart.
+  'spec.endTime': { paths: ['spec.endTime', 'spec.endDate'] },
+  'spec.excludeTimes': { paths: ['spec.excludeTimes', 'spec.excludeDates'] },
   bufferLimit: { isFor: ({ overlapPolicy }) => overlapPolicy === 'buffer-all', isHalf: false },
   // Replace the whole jitter, so that clearing this field makes the queue's jitter apply again.
   'jitter.max': { paths: ['jitter'] },
@@ -48,6 +51,7 @@ const when: Field = {
   help: 'A cron expression, @hourly, or an interval: every 1h30m. Separate several with ";".',
 }
 const inWhen = ['spec.cron', 'spec.intervals']
+const timingNames = [...inWhen, 'spec.rrules', 'spec.times']
 
 export const settings: readonly table.Setting[] = [
   ...withTarget(tableSettings('Schedule', { titles, changes }), template),
@@ -57,7 +61,9 @@ export const settings: readonly table.Setting[] = [
 export const scheduleFields: readonly Field[] = [when, ...settings.filter(({ label }) => label)]
 
 export function scheduleToFormValues(schedule: Schedule): Values {
-  const values = table.toFormValues(settings, schedule)
+  const { endDate, endTime = endDate, excludeDates = [], excludeTimes = [] } = schedule.spec ?? {}
+  const spec = { ...schedule.spec, endTime, excludeTimes: [...excludeDates, ...excludeTimes] }
+  const values = table.toFormValues(settings, { ...schedule, spec })
   const intervals = splitLines(values['spec.intervals']).map((interval) => `every ${interval}`)
   const times = [...splitLines(values['spec.cron']), ...intervals].join('; ')
   const all: Values = { ...values, ...alarmValues(schedule), times }
@@ -76,11 +82,24 @@ function splitWhenField(values: Values): Values {
   }
 }
 
+/**
+ * Returns the fields of the form that edits a schedule. Its rules and single times are not folded
+ * away, or a user would fill in "When" without seeing what goes on running beside it.
+ */
+export function listEditFields(schedule: Schedule): Field[] {
+  const values = scheduleToFormValues(schedule)
+  return scheduleFields
+    .filter(({ name }) => name !== `${template}payload` || !hasBinaryPayload(schedule))
+    .map((field) =>
+      timingNames.includes(field.name) && values[field.name] ? { ...field, section: '' } : field,
+    )
+}
+
 export const hasTimes = (values: Values): boolean =>
   ['times', 'spec.rrules', 'spec.times'].some((name) => values[name]?.trim())
 
 /** Returns whether the payload is not valid UTF-8, so that a text field cannot show it. */
-export const hasBinaryPayload = ({ taskTemplate }: Schedule): boolean =>
+const hasBinaryPayload = ({ taskTemplate }: Schedule): boolean =>
   payloadText(taskTemplate?.payload) === undefined
 
 /**
@@ -140,7 +159,11 @@ export const buildSpec = (values: Values): Schedule['spec'] =>
 
 function buildScheduleOptions(before: Schedule, typed: Values): CommandOptions {
   const { old, values, paths, sent } = diffSchedule(before, typed)
-  const options = table.buildSettingOptions(sent, values, old)
+  // To schedctl, a new timing replaces the old one, so the kinds that stay are given again.
+  const hasNewTiming = timingNames.some((name) => paths.includes(name) && values[name]?.trim())
+  const stays = ({ name }: table.Setting) => timingNames.includes(name) && values[name]?.trim()
+  const given = settings.filter((one) => sent.includes(one) || (hasNewTiming && stays(one)))
+  const options = table.buildSettingOptions(given, values, old)
   const alarms = paths.includes('callbacks') ? alarmOptions(values) : {}
   // `--sign-with` already turns signing on, so `unsigned` does not have to be cleared.
   const isImplied = (name: string): boolean => name === 'unsigned' && 'sign-with' in options

@@ -1,0 +1,35 @@
+// Reads the dates of a command in the zone of the stored schedule that the command is about.
+
+import type { MessageOutputs } from '#proto'
+import { readDate } from '#proto/read'
+import type { SchedulerError } from '#sdk'
+import { setCommandTimeZone } from '../input/times.ts'
+import type { Session } from '../session/session.ts'
+
+/**
+ * If one of the texts is a date and the command has no `--time-zone`, makes the schedule's zone the
+ * command's. `--from 2027-03-01` then begins with the schedule's own first of March.
+ */
+export async function adoptScheduleZone(
+  session: Session,
+  scheduleId: string,
+  texts: readonly (string | undefined)[],
+): Promise<void> {
+  if (session.parsed.opts()['timeZone'] !== undefined) return
+  if (!texts.some((text) => text !== undefined && readDate(text) !== undefined)) return
+  const schedule = await findSchedule(session, scheduleId)
+  if (schedule !== undefined) setCommandTimeZone(schedule.spec?.timeZone || 'UTC')
+}
+
+export async function findSchedule(
+  { call, namespace }: Session,
+  scheduleId: string,
+): Promise<MessageOutputs['Schedule'] | undefined> {
+  try {
+    return (await call('GetSchedule', { namespace, scheduleId })).schedule ?? undefined
+  } catch (error) {
+    // The command's own call reports a missing schedule, or creates it with --allow-missing.
+    if ((error as Partial<SchedulerError>).code === 'SCHEDULE_NOT_FOUND') return undefined
+    throw error
+  }
+}
