@@ -12,13 +12,21 @@ import { scheduleActionMethods } from '#engine/api/schedules/schedule-actions'
 import { backfillMethods } from '#engine/operations/schedules/schedule-backfill'
 import { scheduleBatchMethods } from '#engine/api/schedules/schedule-batch'
 import { scheduleCacheOf } from '#engine/api/schedules/schedule-cache'
+import type { ScheduleContext } from '#engine/api/schedules/schedule-calls'
 import { explainMethods } from '#engine/api/schedules/schedule-explain'
 import { scheduleReadMethods } from '#engine/api/schedules/schedule-reads'
 import { scheduleWriteMethods } from '#engine/api/schedules/schedule-service'
 
-export function scheduleService(node: ServiceContext, { keepsCompleted = false } = {}): Handlers {
+export function createScheduleContext(
+  node: ServiceContext,
+  keepsCompleted = false,
+): ScheduleContext {
   const sources = createTimeSources(() => node.view, node.random)
-  const context = { ...node, sources, cache: scheduleCacheOf(node), keepsCompleted }
+  return { ...node, sources, cache: scheduleCacheOf(node), keepsCompleted }
+}
+
+export function scheduleService(node: ServiceContext, { keepsCompleted = false } = {}): Handlers {
+  const context = createScheduleContext(node, keepsCompleted)
   const writes = [
     scheduleWriteMethods,
     scheduleBatchMethods,

@@ -17,9 +17,15 @@ import { undoMethods } from '#engine/operations/tasks/undo-service'
 import { usageReader } from '#engine/api/tasks/calls/usage-reader'
 import { signalMethods } from '#engine/api/tasks/signal-service'
 import { stepMethods } from '#engine/api/tasks/step-service'
+import { explainUnstoredRun } from '#engine/api/schedules/unstored-run'
+import { createScheduleContext } from './schedule-handlers.ts'
 
 export function taskService(node: TaskReadContext, nodeCount?: () => number): Handlers {
-  const context = { ...node, quotas: new TaskQuotas(node, usageReader(node), nodeCount) }
+  const context = {
+    ...node,
+    quotas: new TaskQuotas(node, usageReader(node), nodeCount),
+    explainUnstoredRun: explainUnstoredRun.bind(undefined, createScheduleContext(node)),
+  }
   const tables = [
     taskWriteMethods,
     taskActionMethods,

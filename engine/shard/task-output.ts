@@ -16,7 +16,10 @@ import {
   idOf,
   isContentInDoubt,
   type Lease,
+  occurrenceKey,
+  type OccurrenceOutcome,
   retainedUntilMs,
+  type SkipReason,
   splitKey,
   stateAt,
   type TaskRecord,
@@ -24,7 +27,7 @@ import {
   type VisibleTaskState,
   unsentKinds,
 } from '#machine'
-import { apiCodec, toJson } from '#proto'
+import { apiCodec, toJson, wholeMessage } from '#proto'
 import { specToWire } from './codec/task-spec.ts'
 import { parentToWire, progressToWire } from './family-output.ts'
 import { lastFailureKind, triggerSourceOf } from './task-view.ts'
@@ -103,7 +106,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
     nominalTime: origin === undefined ? null : toTimestamp(origin.nominalMs),
     triggerSource: `TRIGGER_SOURCE_${triggerSourceOf(task)}`,
-    skipReason: skipReasonToWire(task),
+    skipReason: skipReasonToWire(origin?.run?.skipReason),
     missedCount: (origin?.run ?? origin?.missed)?.missedCount ?? 0,
     firstMissedTime: toTimestamp((origin?.run ?? origin?.missed)?.firstMissedMs ?? 0),
     deadLetterReason: deadLetterReasons[task.endReason] ?? 'DEAD_LETTER_REASON_UNSPECIFIED',
@@ -124,7 +127,45 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     contentInDoubt: isContentInDoubt(task),
     snoozed: task.state === 'RETRYING' && extra?.snoozeKind !== undefined,
     steps: summarizeSteps(task),
+    pauseReason: origin?.run?.pauseReason ?? '',
   }
+}
+
+/**
+ * Converts the outcome that a schedule remembers of a run. The schedule's template may have changed
+ * since, so nothing is filled in from it.
+ */
+export function outcomeToTask(
+  scheduleKey: string,
+  outcome: OccurrenceOutcome,
+  shard: number,
+): Task {
+  const { namespace, id: scheduleId } = splitKey(scheduleKey)
+  const { nominalMs, endReason, attemptCount, error, range } = outcome
+  const lastError = error && {
+    kind: `FAILURE_KIND_${error.kind === 'NONE' ? 'UNSPECIFIED' : error.kind}` as const,
+    httpStatus: error.status,
+    errorType: error.type,
+  }
+  return wholeMessage('Task', {
+    namespace,
+    taskId: idOf(occurrenceKey(scheduleKey, nominalMs)),
+    state: `TASK_STATE_${outcome.state}`,
+    attemptCount,
+    lastError: lastError ? wholeMessage('AttemptError', lastError) : null,
+    endTime: toTimestamp(outcome.endedAtMs),
+    endReason: endReasonToWire(endReason),
+    scheduleId,
+    nominalTime: toTimestamp(nominalMs),
+    triggerSource: `TRIGGER_SOURCE_${outcome.source}`,
+    skipReason: skipReasonToWire(outcome.skipReason),
+    missedCount: range ? range.count - 1 : (outcome.missedCount ?? 0),
+    firstMissedTime: toTimestamp(range?.firstMs ?? 0),
+    deadLetterReason: deadLetterReasons[endReason] ?? 'DEAD_LETTER_REASON_UNSPECIFIED',
+    shard,
+    remembered: true,
+    pauseReason: outcome.pauseReason ?? '',
+  })
 }
 
 function endReasonToWire(reason: EndReason): Task['endReason'] {
@@ -135,7 +176,7 @@ function endReasonToWire(reason: EndReason): Task['endReason'] {
 /**
  * Builds the task's last error. If the task ended while waiting, the error says what it waited for.
  */
-function lastErrorToWire(task: TaskRecord): Output<'AttemptError'> | null {
+export function lastErrorToWire(task: TaskRecord): Output<'AttemptError'> | null {
   const { extra, state, endedAtMs } = task
   const last = findDecidingAttempt(task)
   const message = extra?.endNote ?? ''
@@ -148,8 +189,7 @@ function lastErrorToWire(task: TaskRecord): Output<'AttemptError'> | null {
   return isError ? attemptError(last) : null
 }
 
-function skipReasonToWire({ origin }: TaskRecord): Task['skipReason'] {
-  const reason = origin?.run?.skipReason ?? 'NONE'
+function skipReasonToWire(reason: SkipReason = 'NONE'): Task['skipReason'] {
   return `SKIP_REASON_${reason === 'NONE' ? 'UNSPECIFIED' : reason}`
 }
 

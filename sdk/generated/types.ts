@@ -2137,8 +2137,8 @@ export interface Task extends Target {
    */
   readonly remembered?: boolean
   /**
-   * The reason of the pause that skipped this occurrence, if one was given. Only ListOccurrences
-   * and ExplainTask set it.
+   * The reason of the pause that skipped this occurrence, if one was given. It may be cut at 64
+   * characters.
    */
   readonly pauseReason?: string
 }

@@ -167,8 +167,8 @@ type Task struct {
 	// says when and how the run ended, and has no target, payload, result or error message. Only
 	// ListOccurrences and ExplainTask return these.
 	Remembered bool
-	// The reason of the pause that skipped this occurrence, if one was given. Only ListOccurrences
-	// and ExplainTask set it.
+	// The reason of the pause that skipped this occurrence, if one was given. It may be cut at 64
+	// characters.
 	PauseReason string
 	// Set by Create if the same request id or dedupe key had made the task before.
 	Existing bool `api:"-"`

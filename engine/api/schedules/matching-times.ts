@@ -101,9 +101,14 @@ export function listMatchingTimes(
 
 /** Formats a time in a zone, for example as `2027-03-28T03:00:00+02:00[Europe/Berlin]`. */
 function formatLocalTime(timeMs: number, zoneName: string): string {
+  return `${formatOffsetTime(timeMs, zoneName)}[${zoneName}]`
+}
+
+/** Formats a time with its zone's offset, for example as `2027-03-28T03:00:00+02:00`. */
+export function formatOffsetTime(timeMs: number, zoneName: string): string {
   const { offset } = zoneOf(zoneName).at(Math.floor(timeMs / 1000))
   const wall = new Date(timeMs + offset * 1000).toISOString().replace(/\.000Z$|Z$/, '')
-  return `${wall}${formatUtcOffset(offset)}[${zoneName}]`
+  return `${wall}${formatUtcOffset(offset)}`
 }
 
 function formatUtcOffset(offset: number): string {

@@ -1,5 +1,5 @@
-// ExplainSchedule: what a schedule means, when it runs next, and why it did or did not run at a
-// given time.
+// ExplainSchedule: what a schedule means, and when it runs next. time-explain.ts says why it did or
+// did not run at a given time.
 
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
@@ -17,8 +17,6 @@ import {
   occurrenceKey,
   type ScheduleLife,
   type ScheduleRecord,
-  type SkipReason,
-  type TaskRecord,
 } from '#machine'
 import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
@@ -26,14 +24,14 @@ import { readShard } from '../request/shard-calls.ts'
 import { checkNamespace, required } from '../request/validate.ts'
 import { type Warning, formatWarning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
+import { describeSkip } from '../tasks/reads/skip-words.ts'
 import { type Explanation, buildExplanation, iso } from '../tasks/reads/task-explain.ts'
 import { warnOfCalendars, warnOfStrandedTime } from './calendar-warnings.ts'
-import { explainLastOutcomes, explainRemovedRun } from './last-outcomes.ts'
+import { explainLastOutcomes } from './last-outcomes.ts'
 import { listMatchingTimes } from './matching-times.ts'
-import { findOccurrenceAt } from './occurrences.ts'
+import { parsePeriod, type Period } from './period-input.ts'
 import { policyWarnings } from './policy-warnings.ts'
 import {
-  readRun,
   readSchedule,
   type ReadSchedule,
   type ScheduleContext,
@@ -44,6 +42,13 @@ import { compileUnsavedSpec } from './schedule-input.ts'
 import { findNextRunnableMs, runsLeft } from './schedule-output.ts'
 import { summarizeSpec } from './schedule-summary.ts'
 import { scheduleWarnings } from './schedule-warnings.ts'
+import {
+  explainFromSpec,
+  explainPeriod,
+  explainPeriodFromSpec,
+  explainTime,
+  readSubject,
+} from './time-explain.ts'
 
 const horizonMs = 366 * 86_400_000
 const horizonMaxMs = 10 * horizonMs
@@ -55,20 +60,6 @@ const nextCount = 10
 /** The maximum number of blocking runs to explain. Further ones most likely have the same cause. */
 const runsNamedMax = 5
 
-const reasons: Readonly<Record<SkipReason, string>> = {
-  NONE: 'it ran',
-  OVERLAP: 'a run before it was not over, and the overlap policy does not wait',
-  PAUSED: 'the schedule was paused',
-  CATCHUP_WINDOW: 'it was missed, longer ago than the catch-up window',
-  CATCHUP_LIMIT: 'it was missed, and newer missed occurrences used up max_catchup_runs',
-  CATCHUP_POLICY: 'it was missed, and the catch-up policy runs only the newest one, or none',
-  BUFFER_FULL: 'the buffer of waiting runs that the overlap policy allows was full',
-  CALENDAR: 'a calendar leaves out its day',
-  DST_GAP: 'its wall time did not exist that day: the clock went forward',
-  QUOTA: 'a quota of the namespace was used up',
-  SCHEDULE_ENDED: 'the schedule had ended',
-}
-
 export const explainMethods: ScheduleMethods = {
   async ExplainSchedule(context, request, call) {
     const v = new Violations()
@@ -78,75 +69,96 @@ export const explainMethods: ScheduleMethods = {
     }
     const aheadMs = durationMs(request.horizon) ?? horizonMs
     if (!(aheadMs > 0 && aheadMs <= horizonMaxMs)) v.add('horizon', 'must be 1s to 10 years')
-    v.check()
-    const question = {
-      nowMs: context.clock.wallMs(),
-      atMs: timestampMs(request.atTime),
-      aheadMs,
-      call,
+    if (request.period !== '' && request.atTime !== null) {
+      v.add('period', 'cannot be combined with at_time; give one of the two')
     }
-    if (isNamed)
-      return await explainSavedSchedule(
+    if (request.period === '' && request.periodTimeZone !== '') {
+      v.add('period_time_zone', 'applies only to a day or a month; give one, or drop the zone')
+    }
+    v.check()
+    const nowMs = context.clock.wallMs()
+    const atMs = timestampMs(request.atTime)
+    if (isNamed) {
+      const read = await readSchedule(context, request, call)
+      const zone = decodeSchedule(read.schedule.spec).message.spec?.timeZone ?? ''
+      const period = parsePeriod(v, request, zone)
+      const answer = await explainSavedSchedule(
         context,
-        await readSchedule(context, request, call),
-        question,
+        read,
+        { nowMs, atMs, period, aheadMs },
+        call,
       )
+      return { ...answer, periodTimeZone: period?.timeZone ?? '' }
+    }
     const { spec, scheduleId, maxRuns, namespace: own } = required(v, 'schedule', request.schedule)
     const namespace = checkNamespace(v, 'schedule.namespace', own || request.namespace)
     const given = required(v, 'schedule.spec', spec)
     v.check()
     const key = joinKey(namespace, scheduleId || 'unsaved')
     const times = compileUnsavedSpec(context, key, given, 'schedule.spec')
-    const { nowMs, atMs } = question
-    const explanations =
-      atMs === undefined
-        ? [
-            ...explainWarnings(key, times),
-            ...warnOfStrandedTime(times, nowMs).map(asFinding),
-            ...explainIrregularTimes(times, nowMs, aheadMs),
-          ]
-        : [explainFromSpec(times, atMs, nowMs)]
+    const period = parsePeriod(v, request, given.timeZone)
+    const explanations = explainUnsavedSpec(key, times, { nowMs, atMs, period, aheadMs })
     return {
       summary: summarizeSpec(key, given, true),
       explanations: [...explanations, ...explainCalendars(context, namespace, times)],
-      nextTimes: listNextTimes(times, atMs ?? nowMs, Number(maxRuns) || Infinity),
+      nextTimes: listNextTimes(times, atMs ?? period?.fromMs ?? nowMs, Number(maxRuns) || Infinity),
+      periodTimeZone: period?.timeZone ?? '',
     }
   },
+}
+
+interface Question {
+  readonly nowMs: number
+  /** At most one of `atMs` and `period` is set. With neither, the question is about the present. */
+  readonly atMs: number | undefined
+  readonly period: Period | undefined
+  readonly aheadMs: number
+}
+
+function explainUnsavedSpec(key: string, times: ScheduleTimes, question: Question): Explanation[] {
+  const { nowMs, atMs, period, aheadMs } = question
+  if (period !== undefined) return explainPeriodFromSpec(times, period, nowMs)
+  if (atMs !== undefined) return [explainFromSpec(times, atMs, nowMs)]
+  return [
+    ...explainWarnings(key, times),
+    ...warnOfStrandedTime(times, nowMs).map(asFinding),
+    ...explainIrregularTimes(times, nowMs, aheadMs),
+  ]
 }
 
 async function explainSavedSchedule(
   context: ScheduleContext,
   read: ReadSchedule,
-  question: { nowMs: number; atMs: number | undefined; aheadMs: number; call: CallContext },
-): Promise<Output<'ExplainScheduleResponse'>> {
-  const { nowMs, atMs, aheadMs, call } = question
+  question: Question,
+  call: CallContext,
+): Promise<Omit<Output<'ExplainScheduleResponse'>, 'periodTimeZone'>> {
+  const { nowMs, atMs, period, aheadMs } = question
   const { schedule } = read
   const { message, localDays = false } = decodeSchedule(schedule.spec)
   const summary = message.spec === null ? '' : summarizeSpec(schedule.key, message.spec, localDays)
-  let times: ScheduleTimes
+  let times: ScheduleTimes | undefined
+  let caveats: Explanation[]
   try {
     times = context.cache.timesOf(schedule)
+    caveats = explainCalendars(context, read.namespace, times)
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)
     const text = `it can not be evaluated, and its occurrences wait until it can: ${why}`
-    return { summary, explanations: [buildExplanation('UNEVALUABLE', text, 0)], nextTimes: [] }
+    caveats = [buildExplanation('UNEVALUABLE', text, 0)]
   }
-  const ofCalendars = explainCalendars(context, read.namespace, times)
-  if (atMs !== undefined) {
-    const recorded = await explainRecordedOccurrence(context, read, atMs, call)
-    const first = recorded ?? explainFromSpec(times, atMs, nowMs)
-    const more = first.code === 'LISTED' ? explainMissingRecord(schedule, atMs, nowMs) : []
-    return {
-      summary,
-      explanations: [first, ...more, ...ofCalendars],
-      nextTimes: listNextTimes(times, atMs),
-    }
+  const range = atMs === undefined ? period : { fromMs: atMs, untilMs: atMs + 1 }
+  if (range !== undefined) {
+    const subject = await readSubject(context, { ...read, times }, range, call)
+    const found = period ? explainPeriod(subject, period) : explainTime(subject, range.fromMs)
+    const nextTimes = times ? listNextTimes(times, range.fromMs) : []
+    return { summary, explanations: [...found, ...caveats], nextTimes }
   }
+  if (times === undefined) return { summary, explanations: caveats, nextTimes: [] }
   const life = lifeOf(schedule)
   const explanations = [
     ...explainState(schedule, times, nowMs),
     ...(await explainBlockingRuns(context, read, call)),
-    ...ofCalendars,
+    ...caveats,
     ...explainWarnings(schedule.key, times),
     ...policyWarnings({ policy: life.policy, template: schedule.template, times }, nowMs).map(
       asFinding,
@@ -186,29 +198,6 @@ function explainCalendars(
 }
 
 const asFinding = (one: Warning): Explanation => buildExplanation(one.code, formatWarning(one), 0)
-
-async function explainRecordedOccurrence(
-  context: ScheduleContext,
-  read: ReadSchedule,
-  atMs: number,
-  call: CallContext,
-): Promise<Explanation | undefined> {
-  const waiting = lifeOf(read.schedule).buffer.find(({ nominalMs }) => nominalMs === atMs)
-  if (waiting !== undefined) {
-    if (waiting.awaitsRepairs === true) {
-      const why = 'it waits for a redriven or backfilled run to end, or for a run that one delayed'
-      return buildExplanation('WAITING', why, atMs)
-    }
-    const why = waiting.isOwed === true ? 'to be caught up with' : 'by the overlap policy'
-    return buildExplanation('WAITING', `it waits for a run to end, ${why}`, atMs)
-  }
-  const task = await readRun(context, read, atMs, call)
-  if (task !== undefined) return explainRun(task)
-  const removed = explainRemovedRun(read.schedule, atMs)
-  if (removed !== undefined) return removed
-  const listed = await findOccurrenceAt(context, read, atMs, call)
-  return listed && explainRun(listed)
-}
 
 /**
  * Explains the runs that block later occurrences while they wait for their start, a retry or
@@ -262,85 +251,6 @@ async function explainBlockingRuns(
       `${id}" gives it up; the overlap policy ALLOW_ALL lets runs overlap`
     return [buildExplanation('RUN_RETRYING', message, nextAttemptAtMs)]
   })
-}
-
-function explainRun(task: TaskRecord): Explanation {
-  const { origin, state, createdAtMs, endedAtMs, endReason } = task
-  const run = origin?.run
-  if (state === 'SKIPPED' && run !== undefined) {
-    // A single occurrence is named like a range only if a caller's task has its id (ID-1).
-    const isIdTaken = run.skipReason === 'OVERLAP' && task.key.endsWith('~skipped-1')
-    const why = isIdTaken
-      ? 'a task that is older than the schedule has its id; delete that task, then backfill'
-      : reasons[run.skipReason]
-    return buildExplanation(run.skipReason, `it did not run: ${why}`, endedAtMs)
-  }
-  const id = idOf(task.key)
-  const source = run?.source ?? 'SCHEDULE'
-  const missed =
-    run !== undefined && run.missedCount > 0
-      ? `, and stands for ${run.missedCount} missed since ${iso(run.firstMissedMs)}`
-      : ''
-  const end = endedAtMs > 0 ? ` (${endReason})` : ''
-  const message = `it ran as task ${id}, made by ${source}${missed}; the task is ${state}${end}`
-  return buildExplanation('RAN', message, createdAtMs)
-}
-
-/** Explains whether the schedule runs at `atMs`, using only its definition. */
-function explainFromSpec(
-  { evaluator, stored }: ScheduleTimes,
-  atMs: number,
-  nowMs: number,
-): Explanation {
-  const { spec } = stored.message
-  const startMs = timestampMs(spec?.startTime) ?? 0
-  const { endMs } = evaluator
-  if (atMs < startMs) return buildExplanation('BEFORE_START', 'the schedule starts later', startMs)
-  if (atMs > endMs)
-    return buildExplanation('AFTER_END', 'the schedule ends before that time', endMs)
-  if (evaluator.next(atMs - 1) === atMs) {
-    const note = evaluator.explainMove(atMs)
-    const more = note === '' ? '' : ` (${note})`
-    const message = atMs > nowMs ? `it will run then${more}` : `it is one of its times${more}`
-    return buildExplanation(atMs > nowMs ? 'WILL_RUN' : 'LISTED', message, atMs)
-  }
-  const left = evaluator.skippedBetween(atMs, atMs + 1, 1)[0]
-  if (left !== undefined) {
-    return buildExplanation(left.reason, `it does not run: ${reasons[left.reason]}`, atMs)
-  }
-  const nextMs = evaluator.next(atMs)
-  const next = nextMs === undefined ? 'there is none after it' : `the next one is ${iso(nextMs)}`
-  return buildExplanation(
-    'NOT_LISTED',
-    `it is not one of its times, or is excluded; ${next}`,
-    nextMs ?? 0,
-  )
-}
-
-/** Explains why there is no record of a past time that matches the schedule. */
-function explainMissingRecord(
-  schedule: ScheduleRecord,
-  atMs: number,
-  nowMs: number,
-): Explanation[] {
-  const { key, createdAtMs, nextNominalMs, paused, template } = schedule
-  const life = lifeOf(schedule)
-  if (atMs < createdAtMs) {
-    return [buildExplanation('BEFORE_CREATION', 'the schedule was made later', createdAtMs)]
-  }
-  if (life.isExhausted)
-    return [buildExplanation('SCHEDULE_ENDED', reasons.SCHEDULE_ENDED, life.endedAtMs)]
-  if (paused)
-    return [buildExplanation('PAUSED', `it does not run: ${reasons.PAUSED}`, life.pause?.atMs ?? 0)]
-  if (nextNominalMs !== 0 && atMs >= nextNominalMs && atMs <= nowMs) {
-    const message = `the leader of the shard of ${key} is about to decide about it`
-    return [buildExplanation('DUE', message, nextNominalMs)]
-  }
-  const kept = describeDuration(template.retentionMs)
-  const message =
-    `it has no record: it was decided longer ago than records are kept (${kept}), or by ` +
-    'another definition of the schedule'
-  return [buildExplanation('NO_RECORD', message, 0)]
 }
 
 /** Explains the schedule's current state. */
@@ -457,7 +367,7 @@ function explainIrregularTimes(
     .map(({ timeMs, reason }) => {
       return buildExplanation(
         reason,
-        `it does not run at ${iso(timeMs)}: ${reasons[reason]}`,
+        `it does not run at ${iso(timeMs)}: ${describeSkip(reason)}`,
         timeMs,
       )
     })

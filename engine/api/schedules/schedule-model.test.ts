@@ -32,6 +32,8 @@ interface World extends RunWorld {
    * is deleted.
    */
   readonly backfilled: Set<number>
+  /** The times whose runs have completed. They stay listed after their records are gone. */
+  readonly completed: Set<number>
 }
 
 /** Completed and failed runs are removed after this time. */
@@ -235,13 +237,24 @@ async function deleteSchedule({ prng, model, fixture }: World): Promise<void> {
 
 // ------------------------------------------------------------------------------------ comparisons
 
-async function compare({ prng, model, fixture, backfilled }: World): Promise<void> {
+async function compare({ prng, model, fixture, backfilled, completed }: World): Promise<void> {
   const isCertain = ([timeMs, fate]: [number, string]): boolean =>
     !backfilled.has(timeMs) || !fate.startsWith('SKIPPED')
   const expected = model.occurrences(fixture.nowMs).filter(isCertain)
   const pageSize = expected.length < 50 ? prng.pick([1, 3, 20]) : prng.pick([100, 1_000])
-  const told = await listed(fixture, { pageSize })
-  assert.deepEqual(told.filter(isCertain), expected)
+  const { told, remembered, knownFromMs } = await listed(fixture, { pageSize })
+  // A remembered run stays in sight if a repeat of its time is skipped, which the model ignores.
+  const isStored = ([timeMs]: [number, string]): boolean => !remembered.has(timeMs)
+  assert.deepEqual(told.filter(isCertain), expected.filter(isStored))
+  for (const [timeMs, fate] of expected) {
+    if (fate === 'COMPLETED') completed.add(timeMs)
+    assert.ok(!remembered.has(timeMs) || /^(SKIPPED|CANCELLED|EXPIRED)/.test(fate), `at ${timeMs}`)
+  }
+  const toldTimes = new Set(told.map(([timeMs]) => timeMs))
+  for (const timeMs of completed) {
+    if (timeMs < knownFromMs || toldTimes.has(timeMs)) continue
+    assert.equal(remembered.get(timeMs), 'COMPLETED', `the success at ${timeMs} is remembered`)
+  }
   if (model.buffer.length > 0) {
     const waiting = runId(prng.pick(model.buffer).nominalMs)
     assert.equal(await tryLease(fixture, waiting), false, `${waiting} waits for its turn`)
@@ -268,7 +281,7 @@ async function compare({ prng, model, fixture, backfilled }: World): Promise<voi
   const running = model.runs.slice(0, 100).map(({ nominalMs }) => runId(nominalMs))
   assert.deepEqual(schedule.runningTaskIds, running)
   const any = expected[prng.range(0, Math.max(1, expected.length))]
-  if (any === undefined) return
+  if (any === undefined || !isStored(any)) return
   const [nominalMs, fate] = any
   type Explained = { readonly explanations: readonly { readonly code: string }[] }
   const asked = { scheduleId, atTime: at(nominalMs) }
@@ -286,22 +299,27 @@ async function compare({ prng, model, fixture, backfilled }: World): Promise<voi
 async function listed(
   fixture: ScheduleFixture,
   paging: { readonly pageSize: number },
-): Promise<[number, string][]> {
+): Promise<{ told: [number, string][]; remembered: Map<number, string>; knownFromMs: number }> {
   const told: [number, string][] = []
+  const remembered = new Map<number, string>()
+  let knownFromMs = 0
   let pageToken = ''
   do {
     const request = { scheduleId, pageToken, ...paging }
     const page = await fixture.schedules<Page>('ListOccurrences', request)
-    for (const { nominalTime, state, skipReason } of page.tasks) {
+    knownFromMs = Math.max(knownFromMs, timestampMs(page.incompleteBeforeTime) ?? 0)
+    for (const { nominalTime, state, skipReason, remembered: isGone } of page.tasks) {
       const short = state.replace('TASK_STATE_', '')
       const isOver = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED'].includes(short)
       const reason = skipReason.replace('SKIP_REASON_', '')
       const fate = short === 'SKIPPED' ? `SKIPPED ${reason}` : isOver ? short : 'RUNS'
-      told.push([timestampMs(nominalTime) ?? 0, fate])
+      const timeMs = timestampMs(nominalTime) ?? 0
+      if (isGone === true) remembered.set(timeMs, fate)
+      else told.push([timeMs, fate])
     }
     pageToken = page.nextPageToken
   } while (pageToken !== '')
-  return told.toReversed()
+  return { told: told.toReversed(), remembered, knownFromMs }
 }
 
 async function play(t: TestContext, seed: number, mix = actions): Promise<void> {
@@ -318,7 +336,7 @@ async function play(t: TestContext, seed: number, mix = actions): Promise<void> 
   await fixture.schedules('CreateSchedule', { schedule: definitionOf(policy, everyMs) })
   const model = new ScheduleModel(policy, everyMs, fixture.nowMs)
   model.hasWorkers = true
-  const world: World = { prng, model, fixture, backfilled: new Set() }
+  const world: World = { prng, model, fixture, backfilled: new Set(), completed: new Set() }
   const weighted = mix.flatMap(([weight, act]) => Array.from({ length: weight }, () => act))
   const done: string[] = []
   try {

@@ -50,6 +50,7 @@ export interface TaskResponse {
   readonly labels: Record<string, string>
   readonly nominalTime: WireTimestamp
   readonly endReason: string
+  readonly remembered?: boolean
 }
 
 export const everyMinute: object = { intervals: [{ every: { seconds: '60' } }] }
@@ -80,6 +81,7 @@ export async function get(fixture: ScheduleFixture, scheduleId = 's'): Promise<S
 export interface Page {
   readonly tasks: TaskResponse[]
   readonly nextPageToken: string
+  readonly incompleteBeforeTime: WireTimestamp | null
 }
 
 /**

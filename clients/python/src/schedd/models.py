@@ -792,8 +792,8 @@ class Task:
     says when and how the run ended, and has no target, payload, result or error message. Only
     ListOccurrences and ExplainTask return these."""
     pause_reason: str = ""
-    """The reason of the pause that skipped this occurrence, if one was given. Only ListOccurrences
-    and ExplainTask set it."""
+    """The reason of the pause that skipped this occurrence, if one was given. It may be cut at 64
+    characters."""
 
     def decoded(self) -> Any:
         """Decodes `payload` by its content type, to a JSON value, a string or bytes."""

@@ -8,7 +8,7 @@ import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { ReadRequest, WriteAnswer } from '#engine/leader/shard-calls'
 import type { WaitReason } from '#engine/leader/reports/wait-reason'
 import { formatEtag, executorName, inFlightToWire, taskToWire } from '#engine/shard/task-output'
-import { type Command, idOf, type Outcome, type TaskRecord } from '#machine'
+import { type Command, idOf, type Outcome, parseOccurrenceKey, type TaskRecord } from '#machine'
 import { apiLimits, statusObject, wholeMessage } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from '#engine/api/request/context'
 import { estimateDefinitionBytes } from '#engine/api/request/entry-size'
@@ -212,7 +212,11 @@ function refusalToError(refusal: Extract<Outcome, { ok: false }>, key: string): 
 }
 
 export function notFound(key: string): SchedulerError {
-  const message = `there is no task ${key}; it never existed, or its retention has passed`
+  const why =
+    parseOccurrenceKey(key) === undefined
+      ? 'it never existed, or its retention has passed'
+      : `if it was skipped or its retention has passed, "schedctl task explain" says what its schedule knows`
+  const message = `there is no task ${key}; ${why}`
   return new SchedulerError('TASK_NOT_FOUND', message, { metadata: { task: key } })
 }
 

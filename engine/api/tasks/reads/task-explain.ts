@@ -42,6 +42,7 @@ import {
   type StepRecord,
 } from '#machine'
 import { findOriginalId } from '../input/rerun-copy.ts'
+import { describeSkip } from './skip-words.ts'
 import type { MessageOutputs } from '#proto'
 import type { ResourceContext } from '#engine/api/request/context'
 import { describeDuration } from '#engine/api/service/time-words'
@@ -496,6 +497,11 @@ function explainRunning(task: TaskRecord, state: VisibleTaskState): Explanation 
 }
 
 function explainEnded(task: TaskRecord, state: VisibleTaskState): Explanation {
+  const run = task.origin?.run
+  if (state === 'SKIPPED' && run !== undefined) {
+    const why = describeSkip(run.skipReason, run.pauseReason)
+    return buildExplanation(state, `it did not run: ${why}`, task.endedAtMs)
+  }
   const asked = task.endReason === 'MAX_AGE' ? describeRequestedWait(task) : undefined
   const age = describeDuration(task.definition.retry.maxAgeMs)
   const reason = task.extra?.endNote || (asked ? `${asked} would end after its age of ${age}` : '')

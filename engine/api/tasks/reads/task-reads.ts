@@ -42,7 +42,15 @@ export interface TaskReadContext extends ServiceContext {
   readonly workers: () => Promise<readonly WorkerInterests[]>
 }
 
-export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
+interface ExplainContext extends TaskReadContext {
+  /** Asks a schedule about a run that has no record. It gives undefined for any other id. */
+  readonly explainUnstoredRun: (
+    name: Located,
+    call: CallContext,
+  ) => Promise<Output<'ExplainTaskResponse'> | undefined>
+}
+
+export const taskReadMethods: Methods<'TaskService', ExplainContext> = {
   async GetTask(context, request, call) {
     const read = await readTask(context, request, call)
     return { task: withBlockReason(context, read, request.view !== 'VIEW_BASIC') }
@@ -127,7 +135,16 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
   },
 
   async ExplainTask(context, request, call) {
-    const read = await readTask(context, request, call, { explains: true })
+    let read: ReadTask
+    try {
+      read = await readTask(context, request, call, { explains: true })
+    } catch (error) {
+      if (!(error instanceof SchedulerError) || error.code !== 'TASK_NOT_FOUND') throw error
+      const name = locateTask(context, new Violations(), request)
+      const answer = await context.explainUnstoredRun(name, call)
+      if (answer === undefined) throw error
+      return answer
+    }
     const explanations = explain(read.task, await readCircumstances(context, read))
     explanations.push(...(await explainWait(context, read, call)))
     explanations.push(...(await explainRerun(context, read, call)))
