@@ -56,6 +56,7 @@ export type {
   DrainQueueOptions,
   DrainedQueue,
   EventBatch,
+  ExplainScheduleOptions,
   Explanation,
   FailureKind,
   FieldViolation,

@@ -73,6 +73,41 @@ test('a schedule shows its last success and failure after their tasks are gone',
   assert.match(ofRun.explanations[0]?.message ?? '', /no longer stored, and failed: .*400/)
 })
 
+test('a program asks why a month was not charged, before and after its record is gone', async (t) => {
+  const { client, clock } = await startShardedCluster(t)
+  class CardDeclined extends Error {
+    override name = 'CardDeclined'
+  }
+  const decline = (): void => {
+    throw new CardDeclined('no funds')
+  }
+  const charge = job('charge', { retry: { attempts: 2 }, run: decline })
+  const shop = application({ name: 'shop', jobs: [charge], client })
+  const running = await shop.start({ log: () => {}, onHandlerError: () => {} })
+  t.after(() => running.stop({ deadlineMs: 0, graceMs: 0 }))
+  const times = { cron: '0 9 3 * *', timeZone: 'Pacific/Auckland' }
+  await client.schedules.create({
+    scheduleId: 's',
+    ...times,
+    task: { worker: { handler: 'charge' } },
+  })
+  const why = async (at: string): Promise<string> => {
+    const { explanations } = await client.schedules.explain('s', { at })
+    return explanations.map(({ message }) => message).join('\n')
+  }
+  await clock.advance(3 * dayMs)
+  assert.match(await why('2030-01-03'), /^2030-01-03T09:00.* FAILED .* CardDeclined: no funds$/)
+  const [stored] = await Array.fromAsync(client.schedules.occurrences('s'))
+  await client.call('DeleteTask', { taskId: stored?.taskId ?? '' })
+  await clock.advance(31 * dayMs)
+  assert.match(await why('2030-01'), /no longer stored, and failed: CardDeclined; .* 2 attempts$/)
+  const [, kept] = await Array.fromAsync(client.schedules.occurrences('s'))
+  assert.deepEqual(
+    [kept?.taskId, kept?.state, kept?.attemptCount, kept?.lastError?.errorType, kept?.remembered],
+    [stored?.taskId, 'FAILED', 2, 'CardDeclined', true],
+  )
+})
+
 test('an expired run is counted, and remembered as the last failure', async (t) => {
   const { client, clock } = await startRecordingCluster(t)
   const task = { worker: { handler: 'nobody' }, startDeadlineMs: hourMs }

@@ -47,6 +47,7 @@ import {
 import type {
   BackfillOptions,
   BulkScheduleOptions,
+  ExplainScheduleOptions,
   ListSchedulesOptions,
   Occurrence,
   OccurrenceOptions,
@@ -75,6 +76,9 @@ import {
 
 /** The maximum number of schedules that `batchCreate` has in flight at a time. */
 const inFlightMax = 1_000
+
+/** A day such as `2027-03-03`, or a month such as `2027-03`. */
+const periodPattern = /^\d{4}-\d\d(?:-\d\d)?$/
 
 export class ScheduleClient {
   private readonly calls: Calls
@@ -318,7 +322,10 @@ export class ScheduleClient {
     return operationOf(await this.calls.fetch('BackfillSchedule', 'operation', request, options))
   }
 
-  /** Iterates over past occurrences, including skipped ones, newest first. */
+  /**
+   * Iterates over past occurrences, including skipped ones, newest first. The schedule remembers
+   * its newest 400 outcomes after their tasks are gone. {@link explain} says if a time is older.
+   */
   async *occurrences(
     scheduleId: string,
     options: OccurrenceOptions = {},
@@ -356,24 +363,30 @@ export class ScheduleClient {
   /** Describes a saved or unsaved schedule in words; with `at`, why it did or did not run then. */
   async explain(
     schedule: string | ScheduleTimes,
-    options: NamespaceOptions & {
-      readonly at?: TimeInput
-      /** How far ahead to look for special days to report. Defaults to 366 days. */
-      readonly horizonMs?: number
-    } = {},
+    options: ExplainScheduleOptions = {},
   ): Promise<ScheduleExplanation> {
     const namespace = options.namespace ?? this.calls.namespace
     const named =
       typeof schedule === 'string'
         ? { scheduleId: schedule }
         : { schedule: { namespace, spec: wireTimesOf(schedule) } }
+    const { at, timeZone = '' } = options
+    const period = typeof at === 'string' && periodPattern.test(at) ? at : ''
     const request = {
       ...named,
       namespace,
-      atTime: wireTime(options.at, 'at'),
+      atTime: period === '' ? wireTime(at, 'at') : null,
+      period,
+      periodTimeZone: timeZone,
       horizon: wireDuration(options.horizonMs, 'horizonMs'),
     }
-    return scheduleExplanationOf(await this.calls.call('ExplainSchedule', request, options))
+    const answer = await this.calls.call('ExplainSchedule', request, options)
+    // An older node drops the period, and describes the schedule's present state instead.
+    if (period !== '' && answer.periodTimeZone === '') {
+      const message = 'a day or a month as `at` needs schedd 0.13.0: upgrade, or give an exact time'
+      throw new SchedulerError('UNIMPLEMENTED', message, { tryAgain: 'no' })
+    }
+    return scheduleExplanationOf(answer)
   }
 
   /**

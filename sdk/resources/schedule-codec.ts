@@ -13,7 +13,7 @@ import {
   checkScheduleSettings,
   checkScheduleTimes,
 } from '../generated/checks.ts'
-import { scheduleFieldsOf } from '../generated/from-wire.ts'
+import { attemptErrorOf, scheduleFieldsOf } from '../generated/from-wire.ts'
 import {
   catchupPolicyPaths,
   scheduleFieldsPaths,
@@ -100,6 +100,11 @@ export function toOccurrence(wire: MessageOutputs['Task']): Occurrence | undefin
     skipReason: optionalName('SKIP_REASON_', wire.skipReason),
     triggerSource: shortName('TRIGGER_SOURCE_', wire.triggerSource),
     missedCount: wire.missedCount,
+    firstMissedTime: dateOf(wire.firstMissedTime),
     endTime: dateOf(wire.endTime),
+    attemptCount: wire.attemptCount,
+    lastError: wire.lastError ? attemptErrorOf(wire.lastError) : undefined,
+    pauseReason: wire.pauseReason || undefined,
+    remembered: wire.remembered,
   }
 }

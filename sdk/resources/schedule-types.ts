@@ -3,6 +3,7 @@
 import type { ChangeOptions, NamespaceOptions, RedriveOptions } from '../calls/client-types.ts'
 import type { SchedulerError } from '../base/errors.ts'
 import type {
+  AttemptError,
   OverlapPolicy,
   ScheduleCallbackInput,
   ScheduleFields,
@@ -46,7 +47,16 @@ export interface Occurrence {
   readonly triggerSource: string
   /** The number of missed occurrences that this record also represents. */
   readonly missedCount: number
+  /** The first of those missed occurrences. */
+  readonly firstMissedTime?: Date | undefined
   readonly endTime: Date | undefined
+  readonly attemptCount?: number
+  /** The error of the last attempt, if that failed. A `remembered` run's error has no message. */
+  readonly lastError?: AttemptError | undefined
+  /** The reason of the pause that skipped the occurrence, if one was given. */
+  readonly pauseReason?: string | undefined
+  /** True if the task's record is gone, so that `getTask` no longer finds it. */
+  readonly remembered?: boolean
 }
 
 export interface SchedulePage {
@@ -146,6 +156,18 @@ export interface OccurrenceOptions extends NamespaceOptions {
   /** Lists only the occurrences that were scheduled before this time. */
   readonly until?: TimeInput
   readonly pageSize?: number
+}
+
+export interface ExplainScheduleOptions extends NamespaceOptions {
+  /**
+   * Asks why the schedule did or did not run at a time, on a day such as `'2027-03-03'`, or in a
+   * month such as `'2027-03'`.
+   */
+  readonly at?: TimeInput
+  /** The time zone of that day or month. Defaults to the schedule's. */
+  readonly timeZone?: string
+  /** How far ahead to look for special days to report. Defaults to 366 days. */
+  readonly horizonMs?: number
 }
 
 export interface ListSchedulesOptions extends NamespaceOptions, ScheduleFilterOptions {

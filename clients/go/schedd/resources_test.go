@@ -90,6 +90,30 @@ func TestSchedules(t *testing.T) {
 	check(t, errorOf(schedules.Get(ctx, "report")), ErrScheduleNotFound)
 }
 
+func TestScheduleHistory(t *testing.T) {
+	t.Parallel()
+	ctx, client := t.Context(), newTestClient(t, nodeConfig(t))
+	schedules := client.Schedules
+	spec := ScheduleSpec{Cron: []string{"0 9 1 1 *"}, StartTime: later}
+	must(schedules.Create(ctx, Schedule{ID: "past", Spec: spec, Task: TaskTemplate{Target: ToWorker("job")}}))
+	run := must(schedules.Trigger(ctx, "past"))
+	check(t, client.Tasks.Delete(ctx, run.ID, Force()), nil)
+
+	cancelled := OccurrenceFilter{States: []TaskState{TaskCancelled}}
+	found := collect(schedules.Occurrences(ctx, "past", cancelled, ListOptions{}))
+	equal(t, len(found), 1)
+	equal(t, found[0].ID, run.ID)
+	equal(t, found[0].Remembered, true)
+	tooLate := OccurrenceFilter{NominalTime: TimeRange{From: later}}
+	equal(t, len(collect(schedules.Occurrences(ctx, "past", tooLate, ListOptions{}))), 0)
+
+	equal(t, must(schedules.Explain(ctx, "past", run.NominalTime))[0].Code, "RAN")
+	equal(t, must(schedules.Explain(ctx, "past", time.Time{}))[0].Code, "NEXT")
+	day := run.NominalTime.UTC().Format(time.DateOnly)
+	equal(t, must(schedules.ExplainPeriod(ctx, "past", day, ""))[0].Code, "RAN")
+	check(t, errorOf(schedules.ExplainPeriod(ctx, "past", "March", "")), ErrInvalidArgument)
+}
+
 func TestQueues(t *testing.T) {
 	t.Parallel()
 	ctx, client := t.Context(), newTestClient(t, nodeConfig(t))

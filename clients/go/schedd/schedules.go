@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Schedules creates, reads and changes schedules. [Tasks.List] finds their runs.
+// Schedules creates, reads and changes schedules.
 type Schedules struct{ client *Client }
 
 // Create creates a schedule. It fails with ErrScheduleExists if the id is taken. It takes
@@ -69,6 +69,48 @@ func (s Schedules) Trigger(ctx context.Context, id string, options ...Option) (*
 func (s Schedules) Delete(ctx context.Context, id string, options ...Option) error {
 	r := s.client.newRequest(http.MethodDelete, "schedules", nil, options...).on(id, "")
 	return s.client.call(ctx, r, &struct{}{})
+}
+
+// OccurrenceFilter selects a schedule's past occurrences. Its zero value matches all.
+type OccurrenceFilter struct {
+	// States matches any of these states.
+	States []TaskState
+	// NominalTime matches the occurrences that were scheduled for a time in this range.
+	NominalTime TimeRange
+}
+
+// Occurrences yields a schedule's runs and skipped occurrences, newest first. The schedule
+// remembers its newest 400 outcomes after their tasks are gone. Those have Remembered set, and no
+// payload or result. [Schedules.ExplainPeriod] says if a time is older.
+func (s Schedules) Occurrences(ctx context.Context, id string, filter OccurrenceFilter, options ListOptions) iter.Seq2[*Task, error] {
+	fields := options.toRequestFields(nil)
+	delete(fields, "filter")
+	fields["states"], fields["nominalTime"] = filter.States, filter.NominalTime
+	r := s.client.newRequest(http.MethodGet, "schedules", fields).on(id, "/occurrences")
+	return list[Task](ctx, s.client, r, "tasks")
+}
+
+// Explain says why a schedule did or did not run at a time. If at is zero, it describes the
+// schedule's present state.
+func (s Schedules) Explain(ctx context.Context, id string, at time.Time) ([]Explanation, error) {
+	return s.explain(ctx, object{"scheduleId": id, "atTime": at})
+}
+
+// ExplainPeriod says why a schedule did or did not run on a day such as "2027-03-03", or in a month
+// such as "2027-03". The period is taken in timeZone or, if that is empty, in the schedule's zone.
+func (s Schedules) ExplainPeriod(ctx context.Context, id, period, timeZone string) ([]Explanation, error) {
+	if period == "" {
+		return nil, invalid("period", "is required: give a day such as 2027-03-03, or a month such as 2027-03")
+	}
+	return s.explain(ctx, object{"scheduleId": id, "period": period, "periodTimeZone": timeZone})
+}
+
+func (s Schedules) explain(ctx context.Context, question object) ([]Explanation, error) {
+	// This POST is a read, so it gets no request id.
+	r := &request{method: http.MethodPost, path: s.client.path("schedules:explain"), fields: question}
+	var answer struct{ Explanations []Explanation }
+	err := s.client.call(ctx, r, &answer)
+	return answer.Explanations, err
 }
 
 // Occurrence is one of the times at which a schedule is due.

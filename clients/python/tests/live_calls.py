@@ -194,6 +194,11 @@ class LiveTest(unittest.TestCase):
         run = schedules.trigger("s", payload=[2])
         self.assertEqual(self.client.tasks.get(run.task_id).decoded(), [2])
         self.assertIn(run.task_id, [task.task_id for task in schedules.occurrences("s")])
+        self.assertEqual(list(schedules.occurrences("s", from_=LATER)), [])
+        self.assertEqual(schedules.explain("s", at=run.nominal_time)[0].code, "RAN")
+        for period in (run.nominal_time.date(), f"{run.nominal_time:%Y-%m}"):
+            told = schedules.explain("s", at=period, time_zone="UTC")
+            self.assertTrue(any(run.task_id in one.message for one in told), told)
         self.assertEqual(schedules.pause("s", reason="why", until=LATER).state, "PAUSED")
         self.assertEqual([one.schedule_id for one in schedules.list(states=["PAUSED"])], ["s"])
         self.assertEqual(schedules.resume("s").state, "ACTIVE")

@@ -2,7 +2,7 @@
 
 import builtins
 from collections.abc import AsyncIterator, Mapping, Sequence
-from datetime import datetime
+from datetime import date, datetime
 from typing import Unpack
 
 from schedd._async.batches import AsyncBatches
@@ -21,7 +21,7 @@ from schedd._inputs import (
 from schedd._results import CreatedSchedule, ScheduleBatchResult
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode, encode_fields
-from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskState
+from schedd.models import Explanation, MatchingTime, Schedule, ScheduleFilter, Task, TaskState
 
 
 class AsyncSchedules:
@@ -171,11 +171,48 @@ class AsyncSchedules:
         )
 
     def occurrences(
-        self, schedule_id: str, *, states: Sequence[TaskState] = (), full: bool = False
+        self,
+        schedule_id: str,
+        *,
+        states: Sequence[TaskState] = (),
+        from_: datetime | None = None,
+        until: datetime | None = None,
+        full: bool = False,
     ) -> AsyncIterator[Task]:
-        """Yields the tasks that the schedule has created and that are still retained."""
-        fields = {"states": encode(Sequence[TaskState], states, "states"), "view": view(full)}
+        """Yields the runs and skipped occurrences from `from_` to before `until`, newest first.
+
+        The schedule remembers its newest 400 outcomes after their tasks are gone. Those have
+        `remembered` set, and no payload or result. `explain` says if a time is older.
+        """
+        fields = {
+            "states": encode(Sequence[TaskState], states, "states"),
+            "nominalTime": {
+                "from": encode(datetime, from_, "from_"),
+                "until": encode(datetime, until, "until"),
+            },
+            "view": view(full),
+        }
         return self._calls.items(f"{self._path(schedule_id)}/occurrences", fields, "tasks", Task)
+
+    async def explain(
+        self,
+        schedule_id: str,
+        *,
+        at: datetime | date | str | None = None,
+        time_zone: str | None = None,
+    ) -> builtins.list[Explanation]:
+        """Says why the schedule did or did not run `at` a time, or else describes its state.
+
+        `at` can also be a day, or a month such as "2027-03". Those are taken in `time_zone`, which
+        is the schedule's by default.
+        """
+        body = {"scheduleId": schedule_id, "periodTimeZone": encode(str, time_zone, "time_zone")}
+        if at and isinstance(at, (date, str)) and not isinstance(at, datetime):
+            body["period"] = str(at)
+        else:
+            body["atTime"] = encode(datetime, at, "at")
+        answer = await self._calls.call(Call("POST", self._calls.path("schedules:explain"), body))
+        return [decode(Explanation, one) for one in answer.get("explanations", ())]
 
     async def preview(
         self, *, count: int = 10, after: datetime | None = None, **times: Unpack[TimeFields]
