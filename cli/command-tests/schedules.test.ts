@@ -295,6 +295,36 @@ describe('lists', () => {
     ) as Fields
     assert.equal(json['summary'], 'every day')
   })
+
+  test('explain takes a day, and --time-zone works beside the id of a schedule', async () => {
+    node.answers = { ExplainSchedule: { periodTimeZone: 'UTC' }, ListScheduleMatchingTimes: {} }
+    const berlin = ['--time-zone', 'Europe/Berlin']
+    await run(['schedule', 'explain', 's', '--at', '3 March 2035'])
+    assert.deepEqual([sent()['period'], sent()['periodTimeZone']], ['2035-03-03', undefined])
+    await run(['schedule', 'explain', 's', '--at', '2035-03', ...berlin])
+    assert.deepEqual([sent(1)['period'], sent(1)['periodTimeZone']], ['2035-03', 'Europe/Berlin'])
+    await run(['schedule', 'explain', 's', '--at', '2027-01-31 10:00', ...berlin])
+    assert.deepEqual([sent(2)['period'], sent(2)['atTime']], [undefined, dueAt])
+    await run(['schedule', 'times', 's', '--from', '2027-01-31 10:00', ...berlin])
+    assert.deepEqual(sent(3)['startTime'], dueAt)
+    assert.match((await run(['schedule', 'times', 's', ...berlin])).stderr, /both were given/)
+    // A server of 0.12.0 drops the period, and would describe the schedule's present state.
+    node.answers = { ExplainSchedule: { summary: 'every day' } }
+    const old = await run(['schedule', 'explain', 's', '--at', '2035-03-03'])
+    assert.deepEqual([old.stdout, /needs schedd 0\.13\.0/.test(old.stderr)], ['', true])
+  })
+
+  test('occurrences name the error or the pause, and say where their history ends', async () => {
+    const lastError = { kind: 'FAILURE_KIND_WORKER', errorType: 'CardDeclined' }
+    const tasks = [
+      { state: 'TASK_STATE_SKIPPED', skipReason: 'SKIP_REASON_PAUSED', pauseReason: 'on holiday' },
+      { state: 'TASK_STATE_FAILED', remembered: true, lastError },
+    ]
+    node.answers = { ListOccurrences: { tasks, incompleteBeforeTime: dueAt } }
+    const ran = await run(['schedule', 'occurrences', 's', '--columns', 'why', '--no-headers'])
+    assert.deepEqual(lines(ran.stdout), ['PAUSED: on holiday', 'CardDeclined; record removed'])
+    assert.match(ran.stderr, /^nothing is known of any other occurrences before 2027-01-31T09/)
+  })
 })
 
 describe('driving', () => {

@@ -14,7 +14,12 @@ import {
 } from '../options/schedule-options.ts'
 import type { Session } from '../session/session.ts'
 import { parseWireStates } from '../options/task-filter.ts'
-import { parseOptionalDuration, msToSpan, parseOptionalTimestamp } from '../input/times.ts'
+import {
+  findPeriod,
+  parseOptionalDuration,
+  msToSpan,
+  parseOptionalTimestamp,
+} from '../input/times.ts'
 import { parseOptionalInteger, parseOptionalName } from '../input/values.ts'
 
 const countOption = { '--count <count>': { help: 'number of times to show', default: '10' } }
@@ -65,22 +70,36 @@ export const scheduleReadCommands = [
     summary: 'describe when a schedule runs, and why it did or did not run',
     options: {
       ...timesOptions,
-      '--at <time>': 'explain why it did or did not run at this time',
+      '--at <time>':
+        'explain why it did or did not run at this time, or on this day, or in this month',
       '--horizon <duration>': 'how far ahead to report special days (default: 366d)',
       '--id <id>': 'id for an unsaved definition; it determines the value of H in cron',
     },
-    examples: ['schedule explain report --at 2027-03-28T01:30:00Z'],
+    examples: ['schedule explain report --at 2027-03-28', 'schedule explain report --at 2027-03'],
     async run({ call, out, namespace }, options, id) {
       const spec = parseUnsavedSpec(id, options, 'explain')
+      const period = options.at === undefined ? undefined : findPeriod(options.at)
+      const asked =
+        period === undefined
+          ? { atTime: parseOptionalTimestamp(options.at, '--at') }
+          : { period, periodTimeZone: parseScheduleSpec(options).timeZone ?? '' }
       const horizonMs = parseOptionalDuration(options.horizon, '--horizon')
       const response = await call('ExplainSchedule', {
         namespace,
         ...(spec === undefined
           ? { scheduleId: id ?? '' }
           : { schedule: { namespace, scheduleId: options.id ?? '', spec } }),
-        atTime: parseOptionalTimestamp(options.at, '--at'),
+        ...asked,
         horizon: horizonMs === undefined ? null : msToSpan(horizonMs),
       }).catch(rethrowWithOptionNames)
+      // An older node drops the period, and describes the schedule's present state instead.
+      if (period !== undefined && response.periodTimeZone === '') {
+        throw new UsageError(
+          '--at: the server cannot explain a whole day or month',
+          'that needs schedd 0.13.0',
+          'upgrade it, or give an exact time such as 2027-03-28T09:00:00Z',
+        )
+      }
       const json = await toProtoJson('ExplainScheduleResponse', response)
       if (!out.isTable) return await out.printOne({ ...explanationKind, idField: 'summary' }, json)
       out.line(response.summary)
@@ -109,11 +128,17 @@ function printSection(out: Output, kind: Kind, items: readonly Json[]): void {
 
 /**
  * Returns the times that options such as --cron define, or undefined if the id of a stored schedule
- * was given instead.
+ * was given instead. Beside an id, --time-zone only says how to read --at, --from and --until.
  */
-function parseUnsavedSpec(id: string | undefined, options: object, what: string) {
+function parseUnsavedSpec(
+  id: string | undefined,
+  options: Readonly<Partial<Record<'at' | 'from' | 'until', string | undefined>>>,
+  what: string,
+) {
   const given = parseScheduleSpec(options)
-  if (id !== undefined && Object.keys(given).length > 0) {
+  const usesZone = (options.at ?? options.from ?? options.until) !== undefined
+  const definesTimes = Object.keys(given).some((field) => field !== 'timeZone' || !usesZone)
+  if (id !== undefined && definesTimes) {
     throw new UsageError(
       'give the id of a schedule, or times',
       'both were given',

@@ -1,6 +1,6 @@
 // Parses and formats times and durations.
 
-import { formatDuration, readDuration, readMoment } from '#proto/read'
+import { formatDuration, readDate, readDuration, readMoment } from '#proto/read'
 import { UsageError } from '../process/failure.ts'
 
 export { formatDuration, spanToMs } from '#proto/read'
@@ -59,6 +59,15 @@ export function parseOptionalTime(text: string | undefined, option: string): Dat
 
 export function parseOptionalTimestamp(text: string | undefined, option: string): Span | null {
   return text === undefined ? null : msToSpan(parseTime(text, option).getTime())
+}
+
+/**
+ * Returns the day or the month that the text names, as `2027-03-03` or `2027-03`. Returns undefined
+ * for any other text, such as a date with a time of day or an offset.
+ */
+export function findPeriod(text: string): string | undefined {
+  // The server refuses a day or a month that does not exist.
+  return /^\d{4}-\d\d(?:-\d\d)?$/.test(text.trim()) ? text.trim() : readDate(text)
 }
 
 /** A protobuf Timestamp or Duration. */

@@ -136,6 +136,7 @@ export function rethrowWithOptionNames(error: unknown): never {
 
 /** Finds the option that sets a request field, such as `--cron` for `schedule.spec.cron[0]`. */
 function findOptionForField(field: string): string | undefined {
+  if (field.startsWith('period')) return field === 'period' ? '--at' : '--time-zone'
   const plain = field
     .replace(/^schedule\.(?=.)/, '')
     .replaceAll(/\[\d+\]/g, '')

@@ -16,6 +16,7 @@ import {
 import { connectToAnyMember, learnMembers } from '../settings/known-members.ts'
 import { type Settings, resolveSettings } from '../settings/settings.ts'
 import { createStopListener } from '../process/stop-requests.ts'
+import { type Span, spanToMs } from '../input/times.ts'
 import { parseOptionalInteger, withoutUndefined } from '../input/values.ts'
 
 /** The largest page size that the API allows. */
@@ -111,6 +112,7 @@ export class Session {
     let left = limit || Number.POSITIVE_INFINITY
     let pageToken = ''
     let isIncomplete = false
+    let incompleteBeforeMs = 0
     const noteSearched = createSearchProgress(this.out)
     do {
       const pageSize = limit === undefined ? 0 : Math.min(left, pageSizeMax)
@@ -119,10 +121,16 @@ export class Session {
       left -= items.length
       pageToken = page['nextPageToken'] as string
       isIncomplete ||= page['incomplete'] === true
+      const before = (page['incompleteBeforeTime'] ?? null) as Span | null
+      incompleteBeforeMs = Math.max(incompleteBeforeMs, spanToMs(before))
       noteSearched(Number(page['scannedCount'] ?? 0))
       yield await toProtoJsonList(kind.message, items)
     } while (pageToken !== '' && left > 0)
     if (isIncomplete) this.out.note('there are too many tasks to count: the numbers may be higher')
+    if (pageToken === '' && incompleteBeforeMs > 0) {
+      const time = new Date(incompleteBeforeMs).toISOString()
+      this.out.note(`nothing is known of any other ${kind.plural} before ${time}`)
+    }
     if (pageToken === '') return
     this.out.note(`there are more: --limit ${limit} was reached; --limit 0 shows all`)
   }

@@ -109,7 +109,9 @@ function timesDetails(schedule: Schedule): Details {
     const mode = formatEnumOption('CALENDAR_MODE_', use.mode)
     return `${text(use.calendarId)}${mode === '' ? '' : `=${mode}`}`
   })
-  const excluded = [spec.excludeCron, spec.excludeDates, spec.excludeTimes].flatMap((one) => one ?? [])
+  const excluded = [spec.excludeCron, spec.excludeDates, spec.excludeTimes].flatMap(
+    (one) => one ?? [],
+  )
   return [
     ['when', describeTimes(schedule).join('; ')],
     ['in words', text(schedule.specSummary)],
@@ -307,15 +309,20 @@ export const occurrenceKind: MessageKind = defineKind('Task', {
   ],
 })
 
-/** The skip reason, the missed occurrences that the task replaces, and its last error. */
+/**
+ * Gives the skip reason, the missed occurrences that the task replaces, and its last error. A
+ * remembered run has lost the error's message, so the type that its worker gave it stands in.
+ */
 function explainOccurrence(task: Message<'Task'>): string {
   const missed = Number(task.missedCount ?? 0)
   const error = enumName('TASK_STATE_', task.state) === 'COMPLETED' ? {} : (task.lastError ?? {})
+  const others = task.skipReason ? `like the ${missed} before it` : `for ${missed} missed`
   const parts = [
-    enumName('SKIP_REASON_', task.skipReason),
-    missed > 0 ? `for ${missed} missed since ${text(task.firstMissedTime)}` : '',
+    [enumName('SKIP_REASON_', task.skipReason), text(task.pauseReason)].filter(Boolean).join(': '),
+    missed > 0 ? `${others} since ${text(task.firstMissedTime)}` : '',
     describeWait(task),
-    formatAttemptError(error),
+    (task.remembered && error.errorType) || formatAttemptError(error),
+    task.remembered && !task.skipReason ? 'record removed' : '',
   ]
   return parts.filter(Boolean).join('; ')
 }
