@@ -232,6 +232,14 @@ async function runs({ page, client }: DashboardFixture): Promise<void> {
   await page.getByLabel(/^Expected at/).fill('2001-02-03 04:05')
   await press(page, 'Explain')
   await page.getByText(/^It is not one of its times/).waitFor()
+  const [oldest] = (
+    await client.call('ListOccurrences', { scheduleId: 'export' })
+  ).tasks.toReversed()
+  await client.call('DeleteTask', { taskId: oldest?.taskId ?? '' })
+  await page.getByText(/record removed$/).waitFor()
+  await page.getByLabel(/^Expected at/).fill('2001-02')
+  await press(page, 'Explain')
+  await page.getByText(/^The schedule was made later/).waitFor()
   await checkPage(page, 'schedule')
 
   await page.goto('/#/default/schedules/by-form')

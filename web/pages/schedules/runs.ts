@@ -106,26 +106,36 @@ export function runTable(runs: readonly Task[], route: Route, none: string): Com
   ])
 }
 
-/** Links to a run's task. Skipped runs get no link, because most of them have no stored record. */
-function runLink({ taskId = '', nominalTime, state }: Task, route: Route): ComponentChildren {
+/** Links to a run's task. Most skipped runs have no stored record, and remembered ones never do. */
+function runLink(run: Task, route: Route): ComponentChildren {
+  const { taskId = '', nominalTime, state, remembered } = run
   const text = timeText(nominalTime)
-  if (state === 'TASK_STATE_SKIPPED') return text
+  if (state === 'TASK_STATE_SKIPPED' || remembered) return text
   const href = linkTo(route, { page: 'tasks', id: taskId })
   return h('a', { href, 'aria-label': `${taskId}, ${text}` }, text)
 }
 
 function detailsText(run: Task): string {
-  const { skipReason, missedCount = 0, firstMissedTime, attemptCount = 0, lastError } = run
+  const { skipReason, missedCount = 0, firstMissedTime, attemptCount = 0, pauseReason } = run
   const source = formatEnum(run.triggerSource, 'TRIGGER_SOURCE')
   const since = firstMissedTime === undefined ? '' : ` since ${timeText(firstMissedTime)}`
   return [
-    skipText(skipReason),
+    pauseReason ? `the schedule was paused: ${pauseReason}` : skipText(skipReason),
     waitText(run),
     missedCount > 0 && `stands for ${count(missedCount)} more${since}`,
-    run.state !== 'TASK_STATE_COMPLETED' && lastError?.message,
+    run.state !== 'TASK_STATE_COMPLETED' && errorText(run),
     attemptCount > 1 && `${attemptCount} attempts`,
     !source.startsWith('schedule') && source,
+    run.remembered && !skipReason && 'record removed',
   ]
     .filter(Boolean)
     .join('; ')
+}
+
+/** A remembered run has lost its error's message, so the error's status, type or kind is shown. */
+function errorText({ lastError }: Task): string | undefined {
+  if (lastError === undefined) return undefined
+  const { message, httpStatus, errorType, kind } = lastError
+  if (message ?? errorType) return message ?? errorType
+  return httpStatus ? `HTTP ${httpStatus}` : `${formatEnum(kind, 'FAILURE_KIND')} error`
 }

@@ -35,7 +35,7 @@ export function ScheduleSummary(props: SummaryProps): ComponentChildren {
       callout(
         'bad',
         `${failures}${why ? `: ${why}` : '.'}`,
-        failed && h('a', { class: 'button', href }, 'Open the run'),
+        failed && !failed.remembered && h('a', { class: 'button', href }, 'Open the run'),
       ),
     h(Figures, props),
   ]

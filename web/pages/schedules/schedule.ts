@@ -21,7 +21,7 @@ import {
 import { count, specText, targetText, formatEnum } from '#web/text/format'
 import { JsonButton } from '#web/controls/json-view'
 import { useLive } from '#web/api/live'
-import type { Schedule, Task } from '#web/messages'
+import type { Message, Schedule } from '#web/messages'
 import { choiceLabel, describeNewerFields, settingAt } from '#web/resources/table-settings'
 import { go, linkTo, type Route } from '#web/browser/route'
 import { schedctl } from '#web/text/schedctl'
@@ -37,7 +37,7 @@ import {
 } from './schedule-actions.ts'
 import { ScheduleSummary } from './schedule-summary.ts'
 import { settings, scheduleToFormValues } from './schedule-values.ts'
-import { explain, explanations, nextTimes } from './times-preview.ts'
+import { explain, explanations, nextTimes, timeText } from './times-preview.ts'
 import { WhyNot } from './why-not.ts'
 import type { PageProps } from '#web/api/session'
 import { renderRequest } from '../tasks/parts/timeline.ts'
@@ -53,15 +53,16 @@ export function SchedulePage({ route, session }: PageProps): ComponentChildren {
   const at = schedulePath({ namespace, scheduleId: id })
   const { value, error, reload } = useLive(at, everyMs, async (signal) => {
     const pageSize = String(runsShown.first)
-    const [{ schedule = {} }, { tasks: runs = [] }, meaning] = await Promise.all([
+    const [{ schedule = {} }, newest, meaning] = await Promise.all([
       get<'GetScheduleResponse'>(at, {}, signal),
       get<'ListOccurrencesResponse'>(`${at}/occurrences`, { pageSize }, signal),
       explain(namespace, { scheduleId: id }),
     ])
-    return { schedule, runs, meaning }
+    return { schedule, newest, meaning }
   })
   if (value === undefined) return pendingPage(error)
-  const { schedule, runs, meaning } = value
+  const { schedule, newest, meaning } = value
+  const runs = newest.tasks ?? []
   const subject = { schedule, after: reload }
   const close = (): void => setForm(undefined)
   const mayChange = session.mayCall('ScheduleService/UpdateSchedule', namespace)
@@ -86,7 +87,7 @@ export function SchedulePage({ route, session }: PageProps): ComponentChildren {
     [h(JsonButton, { title: `Schedule ${id}`, message: schedule, command }), actions],
     errorAlert(error),
     h(ScheduleSummary, { route, session, schedule, runs, isCut: runs.length === runsShown.first }),
-    mainAndAside(h(Runs, { route, schedule, newest: runs }), [
+    mainAndAside(h(Runs, { route, schedule, newest }), [
       card(
         { title: 'Next runs', note: zoneName() },
         nextTimes(meaning.nextTimes),
@@ -110,7 +111,7 @@ const stateChips = [
 function Runs(props: {
   readonly route: Route
   readonly schedule: Schedule
-  readonly newest: readonly Task[]
+  readonly newest: Message<'ListOccurrencesResponse'>
 }): ComponentChildren {
   const { route, schedule, newest } = props
   const states = (route.query['states'] ?? '').split(',').filter(Boolean)
@@ -119,20 +120,33 @@ function Runs(props: {
   const query = { states: states.map((one) => `TASK_STATE_${one}`), pageSize: String(shownMax) }
   const isNewest = states.length === 0 && shownMax === runsShown.first
   const chosen = useLive(JSON.stringify([at, query]), everyMs, async (signal) =>
-    isNewest ? [] : ((await get<'ListOccurrencesResponse'>(at, query, signal)).tasks ?? []),
+    isNewest ? {} : await get<'ListOccurrencesResponse'>(at, query, signal),
   )
   const onChange = (all: readonly string[]): void =>
     go(route, { id: route.id, query: { states: all.join() } })
   const onClick = (): void => setShownMax(Math.min(runsShown.most, shownMax * 4))
   return card(
     { title: 'Runs', actions: chips('States', stateChips, states, onChange) },
-    loaded(isNewest ? { value: newest, error: undefined } : chosen, (runs) => [
-      durationBars(runs),
-      runTable(runs, route, states.length === 0 ? 'No runs yet.' : 'No matching runs.'),
-      runs.length === shownMax &&
-        shownMax < runsShown.most &&
-        h('div', { class: 'pager' }, h('button', { type: 'button', onClick }, 'Show older runs')),
-    ]),
+    loaded(isNewest ? { value: newest, error: undefined } : chosen, (listed) => {
+      const { tasks: runs = [], nextPageToken, incompleteBeforeTime } = listed
+      const isNew = states.length === 0 && !schedule.lastTaskId
+      const none = isNew ? 'No runs yet.' : `No ${states.length === 0 ? 'known' : 'matching'} runs.`
+      return [
+        durationBars(runs),
+        runTable(runs, route, none),
+        nextPageToken &&
+          shownMax < runsShown.most &&
+          h('div', { class: 'pager' }, h('button', { type: 'button', onClick }, 'Show older runs')),
+        !nextPageToken &&
+          incompleteBeforeTime &&
+          !isNew &&
+          h(
+            'p',
+            { class: 'note' },
+            `Nothing is known of any other runs before ${timeText(incompleteBeforeTime)}.`,
+          ),
+      ]
+    }),
   )
 }
 

@@ -70,10 +70,12 @@ export function explanations(all: ScheduleExplanation['explanations'] = []): Com
 }
 
 /**
- * Turns a message from the server into a sentence, and converts its UTC times to the display zone.
+ * Turns a message from the server into a sentence, and converts its times to the display zone.
  */
 export function formatExplanation(message = ''): string {
-  const text = message.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => timeText(time))
+  const text = message.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g, (time) =>
+    timeText(time),
+  )
   return `${capitalized(text)}.`
 }
 

@@ -1,5 +1,5 @@
-// A card in which the user enters a time, and the server explains why the schedule did or did not
-// run then.
+// A card in which the user enters a time, a day or a month, and the server explains why the schedule
+// did or did not run then.
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
@@ -11,25 +11,29 @@ import { editableTime, parseInstant, zoneName } from '#web/text/zone'
 import { explain, formatExplanation } from './times-preview.ts'
 
 const pollIntervalMs = 10_000
+const periodPattern = /^\d{4}-\d\d(?:-\d\d)?$/
 
 export function WhyNot({ schedule }: { readonly schedule: Schedule }): ComponentChildren {
   const { namespace = '', scheduleId = '', lastNominalTime } = schedule
   const [example] = useState(editableTime(lastNominalTime ?? Date.now()))
   const [asked, setAsked] = useState<string>()
-  const atTime = asked === undefined ? undefined : parseInstant(asked)
+  const period = periodPattern.exec(asked?.trim() ?? '')?.[0]
+  const atTime = asked === undefined || period !== undefined ? undefined : parseInstant(asked)
+  const at = period ?? atTime
   const live = useLive(
-    `why ${namespace} ${scheduleId} ${asked} ${atTime}`,
+    `why ${namespace} ${scheduleId} ${asked} ${at}`,
     pollIntervalMs,
     async () => {
       if (asked === undefined) return []
-      if (atTime === undefined) throw new Error(`"${asked}" is not a time such as ${example}.`)
-      return (await explain(namespace, { scheduleId, atTime })).explanations ?? []
+      if (at === undefined) throw new Error(`"${asked}" is not a time such as ${example}.`)
+      return (await explain(namespace, { scheduleId, atTime, period })).explanations ?? []
     },
   )
   const onSubmit = (event: Event): void => {
     event.preventDefault()
     setAsked((event.currentTarget as HTMLFormElement).querySelector('input')?.value)
   }
+  const ownZone = zoneName(schedule.spec?.timeZone || 'UTC')
   const answer = loaded(live, (all) =>
     all.map(({ message }) => h('p', null, formatExplanation(message))),
   )
@@ -45,7 +49,12 @@ export function WhyNot({ schedule }: { readonly schedule: Schedule }): Component
       }),
       h('button', null, 'Explain'),
     ),
+    h(
+      'p',
+      { class: 'note' },
+      `Or give a day, or a month such as ${example.slice(0, 7)}, in the schedule's zone: ${ownZone}.`,
+    ),
     h('div', { 'aria-live': 'polite' }, asked !== undefined && answer),
-    atTime && commandLine(schedctl('schedule explain', [scheduleId], { namespace, at: atTime })),
+    at && commandLine(schedctl('schedule explain', [scheduleId], { namespace, at })),
   )
 }
