@@ -134,3 +134,16 @@ test('a date is not sent to a cluster that would drop it', async () => {
   assert.match(stderr, /spec\.end_date needs schedd 0\.13\.0/)
   assert.equal(node.calls.length, 0)
 })
+
+test("a range of dates begins and ends with the days of the schedule's zone", async () => {
+  await schedctl('schedule create --id d --worker w --cron 0_1_*_*_* --time-zone Asia/Tokyo')
+  const listed = await schedctl('schedule times d --from 2029-03-08 --until 2029-03-10 -o json')
+  const nominal = listed.match(/(?<="nominalTime": ?")[^"]+/g)
+  assert.deepEqual(nominal, ['2029-03-07T16:00:00Z', '2029-03-08T16:00:00Z'])
+  node.answers = { GetSchedule: { schedule: { spec: { timeZone: 'Asia/Tokyo' } } } }
+  const from = String(Date.parse('2026-03-07T15:00Z') / 1_000)
+  for (const verb of ['backfill', 'occurrences']) {
+    await run(['schedule', verb, 'd', '--from', '2026-03-08', '--until', '2026-03-10'])
+    assert.match(JSON.stringify(node.calls.at(-1)?.request), new RegExp(from), verb)
+  }
+})

@@ -3,6 +3,7 @@
 import type { OverlapPolicy } from '#proto'
 import { fieldAt } from '#proto/fields'
 import { announce, parseBulkOptions, bulkOptions } from '../options/bulk.ts'
+import { adoptScheduleZone } from '../options/schedule-zone.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { UsageError } from '../process/failure.ts'
@@ -174,6 +175,7 @@ export const scheduleControlCommands = [
           `give both, for example ${exampleRange}`,
         )
       }
+      await adoptScheduleZone(session, scheduleId, [from, until])
       const request = {
         namespace: session.namespace,
         scheduleId,

@@ -12,6 +12,7 @@ import {
   parseScheduleSpec,
   timesOptions,
 } from '../options/schedule-options.ts'
+import { adoptScheduleZone } from '../options/schedule-zone.ts'
 import type { Session } from '../session/session.ts'
 import { parseWireStates } from '../options/task-filter.ts'
 import {
@@ -53,8 +54,10 @@ export const scheduleReadCommands = [
       '--full': 'include payloads, metadata and results',
     },
     examples: ['schedule occurrences report --state skipped,failed'],
-    run: ({ list, namespace }, { state, from, until, full }, scheduleId) =>
-      list(occurrenceKind, 'ListOccurrences', 'tasks', {
+    async run(session, { state, from, until, full }, scheduleId) {
+      const { list, namespace } = session
+      await adoptScheduleZone(session, scheduleId, [from, until])
+      await list(occurrenceKind, 'ListOccurrences', 'tasks', {
         namespace,
         scheduleId,
         states: parseWireStates(state),
@@ -63,7 +66,8 @@ export const scheduleReadCommands = [
           until: parseOptionalTimestamp(until, '--until'),
         },
         view: full ? 'VIEW_FULL' : 'VIEW_BASIC',
-      }),
+      })
+    },
   }),
   command({
     usage: 'explain [id]',
@@ -157,10 +161,12 @@ function parseUnsavedSpec(
 }
 
 async function printTimes(
-  { call, out, namespace }: Session,
+  session: Session,
   options: Options<typeof previewOptions>,
   id: string | undefined,
 ): Promise<void> {
+  const { call, out, namespace } = session
+  if (id !== undefined) await adoptScheduleZone(session, id, [options.from, options.until])
   const spec = parseUnsavedSpec(id, options, 'times')
   const jitterMs = parseOptionalDuration(options.jitter, '--jitter')
   const mode =

@@ -154,7 +154,7 @@ export function buildSettingOptions(
     const removals = codec.removals?.(readFieldText(setting, before), written, setting) ?? []
     if (removals.length > 0) return { [option]: [words, removals].flat().map(String) }
     if (written !== '') {
-      if (setting.isAdding && losesEntries(setting, before, [words].flat())) cleared.push(option)
+      if (setting.isAdding && !onlyAppends(setting, before, [words].flat())) cleared.push(option)
       return { [option]: words }
     }
     if (codec.unset === undefined) cleared.push(option)
@@ -167,7 +167,7 @@ export function buildSettingOptions(
   ) as CommandOptions
 }
 
-function losesEntries(setting: Setting, before: Values, words: readonly unknown[]): boolean {
+function onlyAppends(setting: Setting, before: Values, words: readonly unknown[]): boolean {
   const old = [setting.codec?.words?.(readFieldText(setting, before), setting) ?? []].flat()
-  return old.some((word) => !words.includes(word))
+  return old.every((word, at) => word === words[at])
 }

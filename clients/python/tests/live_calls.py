@@ -219,16 +219,15 @@ class LiveTest(unittest.TestCase):
 
     def test_an_update_changes_what_it_names(self) -> None:
         schedules, queues = self.client.schedules, self.client.queues
-        schedules.create("u", every=HOUR, time_zone="Asia/Tokyo", task={"worker": "w"})
+        start = datetime(2099, 3, 8, tzinfo=UTC)
+        schedules.create(
+            "u", every=HOUR, start_time=start, time_zone="Asia/Tokyo", task={"worker": "w"}
+        )
         changed = schedules.update(
-            "u",
-            cron="0 23 * * *",
-            start_time=datetime(2099, 3, 8, tzinfo=UTC),
-            end_time=date(2099, 3, 10),
-            exclude_times=[date(2099, 3, 9)],
+            "u", cron="0 23 * * *", end_time=date(2099, 3, 10), exclude_times=[date(2099, 3, 9)]
         )
         self.assertEqual([(one.day, one.hour) for one in changed.next_times], [(8, 14), (10, 14)])
-        extra = [datetime(2099, 3, 8, 1, tzinfo=UTC)]
+        extra = [start + HOUR]
         with self.assertRaisesRegex(SchedulerError, "single times .* give cron too"):
             schedules.update("u", times=extra)
         schedules.update("u", cron="0 23 * * *", times=extra)

@@ -17,8 +17,8 @@ its admin port and forwards calls to the right leader.
 
 - A write that is repeated with the same \`requestId\` changes nothing, as long as the id is \
 remembered (see "Request ids" in the manual's limits).
-- An update changes the fields in \`updateMask\`, or all that are set. It needs no others, even \
-required ones.
+- An update changes the fields in \`updateMask\`, or else the settings that it sends. It needs \
+no others, even required ones.
 - Answers omit fields that are unset, zero, false or empty, except empty result lists. A list ends \
 when there is no \`nextPageToken\`.
 - Durations are written in seconds, as in \`1.5s\`. Requests may also say \`10m\` or \`1h 30m\`.

@@ -9,7 +9,12 @@ import { type Field, FormButton, type Values } from '#web/controls/form'
 import { skipText } from '#web/text/format'
 import { useDebounced, useLive } from '#web/api/live'
 import type { Schedule } from '#web/messages'
-import { enumName, listEnumLabels, parseTimeField } from '#web/resources/field-codecs'
+import {
+  enumName,
+  listEnumLabels,
+  parseScheduleTime,
+  parseTimeField,
+} from '#web/resources/field-codecs'
 import { schedctl } from '#web/text/schedctl'
 import { sendPause } from '#web/api/second-pause'
 import { plural } from '#web/text/wording'
@@ -104,10 +109,10 @@ const backfillFields: readonly Field[] = [
   { name: 'rate', label: 'Runs a second', api: 'maxPerSecond', hint: '10' },
 ]
 
-function backfillRequest(values: Values) {
+function backfillRequest(values: Values, timeZone: string | undefined) {
   return {
-    startTime: parseTimeField(values['from'] ?? '', from),
-    endTime: parseTimeField(values['until'] ?? '', until),
+    startTime: parseScheduleTime(values['from'] ?? '', from, timeZone),
+    endTime: parseScheduleTime(values['until'] ?? '', until, timeZone),
     overlapPolicy: enumName(overlap, values['overlap'] ?? ''),
     maxPerSecond: values['rate']?.trim() || 0,
   }
@@ -115,13 +120,14 @@ function backfillRequest(values: Values) {
 
 export function backfill({ schedule, after }: Subject): ComponentChildren {
   const at = `${schedulePath(schedule)}:backfill`
+  const timeZone = schedule.spec?.timeZone
   const nowMs = Date.now()
   const form = {
     title: `Backfill schedule ${schedule.scheduleId}`,
     button: 'Backfill',
     intro:
       'Runs the times of a period in the past. Those that have run do not run again. ' +
-      `Times are in ${zoneName()}.`,
+      `Times are in ${zoneName()}. A date alone is the start of that day in the schedule's zone.`,
     fields: backfillFields,
     // Default to buffering, because the usual overlap policy would skip all runs but the first.
     initial: {
@@ -129,14 +135,14 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
       until: editableTime(nowMs - 60_000),
       overlap: 'buffer-all',
     },
-    preview: (values: Values) => h(BackfillCount, { at, values }),
+    preview: (values: Values) => h(BackfillCount, { at, values, timeZone }),
     send: async (values: Values, requestId: string): Promise<string> => {
-      await post(at, { ...backfillRequest(values), requestId })
+      await post(at, { ...backfillRequest(values, timeZone), requestId })
       await after()
       return 'Backfill started. Its progress is under Operations.'
     },
     command: (values: Values): string => {
-      const { startTime, endTime } = backfillRequest(values)
+      const { startTime, endTime } = backfillRequest(values, timeZone)
       const { overlap, rate } = values
       return buildScheduleCommand('backfill', schedule, {
         from: startTime,
@@ -149,11 +155,15 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
   return h(FormButton, { label: 'Backfill …', form })
 }
 
-function BackfillCount(props: { readonly at: string; readonly values: Values }): ComponentChildren {
+function BackfillCount(props: {
+  readonly at: string
+  readonly values: Values
+  readonly timeZone: string | undefined
+}): ComponentChildren {
   const values = useDebounced(props.values, 600)
   const live = useLive(JSON.stringify([props.at, values]), 600_000, async () => {
     try {
-      const request = { ...backfillRequest(values), dryRun: true }
+      const request = { ...backfillRequest(values, props.timeZone), dryRun: true }
       const { operation } = await post<'BackfillScheduleResponse'>(props.at, request)
       return `${plural(operation?.totalCount, 'time')} in this period.`
     } catch (error) {
