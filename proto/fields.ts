@@ -442,11 +442,11 @@ export const fieldRows: FieldTable = {
     },
     window: {
       flag: '--catchup-window <duration>', help: 'skip occurrences missed longer ago than this',
-      label: 'Catch up as far back as', hint: '1d',
+      label: 'Catch up as far back as', hint: '1d, or 366d for all',
     },
     maxCatchupRuns: {
       flag: '--catchup-max <count>', help: 'with --catchup all: run only this many, the newest',
-      label: 'Catch up at most', hint: '100',
+      label: 'Catch up at most', hint: '10000',
     },
     misfireGrace: {
       flag: '--catchup-grace <duration>', help: 'delay after which an occurrence counts as missed',

@@ -208,7 +208,7 @@ export const apiLimits = {
   catchupWindowMsDefault: dayMs,
   catchupWindowMsMin: 10 * secondMs,
   catchupWindowMsMax: 366 * dayMs,
-  /** This covers a day of runs every 15 minutes. More would delay the tasks that are due now. */
+  /** This is stored for the modes that do not use it. ALL defaults to the maximum. */
   catchupRunsDefault: 100,
   catchupRunsMax: 10_000,
   /** A failover or a restart takes less time, so the runs that it delays do not count as missed. */

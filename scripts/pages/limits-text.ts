@@ -135,8 +135,8 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | calendars of a schedule | {calendarUseCountMax} | |
 | concurrent runs | {concurrentRunsMax} | |
 | buffered runs | {bufferLimitMax} | {bufferLimitDefault} |
-| catch-up window | {catchupWindowMsMin} to {catchupWindowMsMax} | {catchupWindowMsDefault} |
-| catch-up runs | {catchupRunsMax} | {catchupRunsDefault} |
+| catch-up window | {catchupWindowMsMin} to {catchupWindowMsMax} | {catchupWindowMsDefault}; for the mode all, the start deadline or the maximum |
+| catch-up runs | {catchupRunsMax} | the maximum |
 | catch-up grace | {misfireGraceMsMin} to {misfireGraceMsMax} | {misfireGraceMsDefault} |
 | runs of a backfill | {backfillCountMax} | {backfillCountDefault} |
 | backfill runs per second | {backfillPerSecondMax} | {backfillPerSecondDefault} |

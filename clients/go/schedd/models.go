@@ -1235,11 +1235,12 @@ type CatchupPolicy struct {
 	// Which of the missed occurrences run. The default is ONCE.
 	Mode CatchupMode
 	// Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
-	// days. If it is unset or exactly 1 day, the window is 1 day or the time until the next
-	// occurrence, whichever is longer. A monthly run thus survives an outage of two days.
+	// days. With the mode ALL, the default is the runs' start deadline, or 366 days if they have
+	// none. Otherwise it is 1 day. A window of exactly 1 day extends to the next occurrence if that
+	// is later, so a monthly run survives an outage of two days.
 	Window time.Duration
 	// With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
-	// The default is 100. At most 10,000.
+	// The default is 10,000, which is also the limit.
 	MaxCatchupRuns int
 	// An occurrence that is later than this counts as missed. Otherwise it simply runs late. The
 	// default is 60 seconds. The range is 1 second to 1 hour.

@@ -21,6 +21,7 @@ import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import { checkQuota } from '../tasks/calls/task-quotas.ts'
 import { usageReader } from '../tasks/calls/usage-reader.ts'
 import { warnOfCalendars, warnOfStrandedTime } from './calendar-warnings.ts'
+import { resolveCatchup } from './catchup-bounds.ts'
 import {
   requireAccepted,
   locateSchedule,
@@ -171,7 +172,7 @@ export function createScheduleQuotaCheck(
 
 function hasSameDefinition(
   schedule: ScheduleRecord,
-  { stored, template }: CheckedSchedule,
+  { stored, template, givenCatchup }: CheckedSchedule,
 ): boolean {
   // A round trip through the codec fills in the defaults. The bytes themselves cannot be compared,
   // because they depend on the order of each map's entries.
@@ -185,7 +186,8 @@ function hasSameDefinition(
     ]
   }
   const old = normalize(decodeSchedule(schedule.spec).message, schedule)
-  return isDeepStrictEqual(old, normalize(stored.message, { template }))
+  const catchup = resolveCatchup(givenCatchup, template.startDeadlineMs, schedule)
+  return isDeepStrictEqual(old, normalize({ ...stored.message, catchup }, { template }))
 }
 
 /** Generates a random schedule id, or derives it from the request id so that a retry repeats it. */

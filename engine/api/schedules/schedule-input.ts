@@ -5,7 +5,7 @@ import { clampToMinimumRetention, resolveRetentions } from '#engine/catalog/rete
 import { defaultQueue } from '#engine/kernel/default-names'
 import type { FieldViolation } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { durationMs, timestampMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
+import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { validateNewDefinition, SpecError } from '#engine/schedule/index'
 import { compileScheduleTimes, type ScheduleTimes } from '#engine/leader/schedules/schedule-times'
@@ -49,6 +49,7 @@ import {
 import { jitterRange } from '../tasks/input/task-extras.ts'
 import { parseCallbacks, parseTaskDefinition, scheduleEvents } from '../tasks/input/task-input.ts'
 import { addedSecrets } from '../tasks/input/webhook-references.ts'
+import { resolveCatchup } from './catchup-bounds.ts'
 import type { ScheduleContext } from './schedule-calls.ts'
 import { toSubmittedSchedule } from './schedule-output.ts'
 import { describeZoneAbbreviation } from './schedule-warnings.ts'
@@ -60,6 +61,8 @@ export interface CheckedSchedule {
   readonly policy: SchedulePolicy
   readonly times: ScheduleTimes
   readonly jobWarnings: readonly Warning[]
+  /** The catch-up policy without its defaults, which depend on the schedule that exists. */
+  readonly givenCatchup: ScheduleMessage['catchup']
 }
 
 const noBytes = new Uint8Array(0)
@@ -112,7 +115,10 @@ export async function checkSchedule(
   checkDuration({ v, field: `${path}jitter.max` }, jitter?.max, jitterRange)
   const unchangedDays = before && retainedLocalDays(decodeSchedule(before.spec), given.spec)
   const stored: StoredSchedule = {
-    message: withoutPayload(message),
+    message: {
+      ...withoutPayload(message),
+      catchup: resolveCatchup(given.catchup, template.startDeadlineMs, before),
+    },
     anchorMs: timestampMs(message.spec?.startTime) ?? before?.createdAtMs ?? nowMs,
     jitter: {
       maxMs: Math.max(0, durationMs(jitter?.max) ?? 0),
@@ -133,11 +139,12 @@ export async function checkSchedule(
     template: { ...template, fireAtMs: 0, retry },
     skippedSpec: encodeSpec({ ...content, payload: noBytes, metadata: {} }),
     policy: {
-      ...buildSchedulePolicy(message, callbacks, times.evaluator.followsRuns),
+      ...buildSchedulePolicy(stored.message, callbacks, times.evaluator.followsRuns),
       ...(isOpen && { retriesUntilNextRun: true }),
     },
     times,
     jobWarnings: disputeWarnings(templatePath, own),
+    givenCatchup: given.catchup,
   }
 }
 
@@ -183,12 +190,8 @@ function withDefaults(given: ScheduleMessage): ScheduleMessage {
     overlapPolicy: overlapPolicy.endsWith('_UNSPECIFIED') ? 'OVERLAP_POLICY_SKIP' : overlapPolicy,
     maxConcurrentRuns: given.maxConcurrentRuns || 1,
     bufferLimit: given.bufferLimit || apiLimits.bufferLimitDefault,
-    catchup: {
-      mode: !catchup || catchup.mode.endsWith('_UNSPECIFIED') ? 'CATCHUP_MODE_ONCE' : catchup.mode,
-      window: catchup?.window ?? toDuration(apiLimits.catchupWindowMsDefault),
-      maxCatchupRuns: catchup?.maxCatchupRuns || apiLimits.catchupRunsDefault,
-      misfireGrace: catchup?.misfireGrace ?? toDuration(apiLimits.misfireGraceMsDefault),
-    },
+    // The default window is narrowed later, once the template's start deadline is known.
+    catchup: resolveCatchup(catchup, 0),
     spec: spec === null ? null : { ...spec, timeZone: spec.timeZone || 'UTC' },
   }
 }

@@ -19,6 +19,7 @@ import { required } from '../request/validate.ts'
 import { listRunWarnings } from '../tasks/input/content-warnings.ts'
 import { describeInFlightAttempt } from '../tasks/calls/task-calls.ts'
 import { warnOfCalendars } from './calendar-warnings.ts'
+import { dropDefaultsOfOldMode } from './catchup-bounds.ts'
 import {
   requireAccepted,
   requireWrittenSchedule,
@@ -130,7 +131,8 @@ async function tryUpdate(
   const merged = keepInputForm(schedule, mergeMasked(v, { message: 'Schedule', ...change }))
   v.check()
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
-  const checked = await checkSchedule(context, subject, merged, call)
+  const given = dropDefaultsOfOldMode(schedule, merged, changes.catchup)
+  const checked = await checkSchedule(context, subject, given, call)
   await assertMayReplace(context, schedule, checked.template, call)
   const ofRuns = update.updatePendingTasks
     ? []

@@ -55,9 +55,12 @@ function missedReason(h: ScheduleHistory, run: Run): string {
   const all = findCatchUpRuns(h)
   const missed = all.filter(({ due }) => due < event.until - (c.grace || 60))
   if (!missed.includes(run)) return ''
-  if (c.window > 0 && run.due < event.until - c.window) return 'CATCHUP_WINDOW'
+  const followsDeadline = c.catchup === 'ALL' && c.startDeadline > 0
+  const window =
+    c.window || (followsDeadline ? Math.max(c.startDeadline, c.grace || 60, 10) : Infinity)
+  if (run.due < event.until - window) return 'CATCHUP_WINDOW'
   if (c.catchup !== 'ALL') return c.catchup === 'ONCE' && run === all.at(-1) ? '' : 'CATCHUP_POLICY'
-  return missed.slice(-(c.maxCatchupRuns || 100)).includes(run) ? '' : 'CATCHUP_LIMIT'
+  return missed.slice(-(c.maxCatchupRuns || 10_000)).includes(run) ? '' : 'CATCHUP_LIMIT'
 }
 
 export const schedulePromises: readonly ManualPromise[] = [
