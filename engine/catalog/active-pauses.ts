@@ -5,7 +5,7 @@
 import type { Clock } from '#base/clock'
 import { memoized } from '#engine/kernel/caches'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { childKey, keyPrefix, siblingKey } from '#machine'
+import { childKey, keyPrefix, siblingKey, type TaskDefinition } from '#machine'
 import { apiCodec } from '#proto'
 import { readClusterPause, endOfPause } from './cluster-pause.ts'
 import type { ResourceReader } from './resource-store.ts'
@@ -51,7 +51,23 @@ export class ActivePauses {
   pausedScopeOf(taskKey: string, queue: string, concurrencyKey?: string): PausedScope | undefined {
     if (!this.isCurrent()) return clusterScope
     const unknown = this.unknownQueues?.holdIfUnknown(taskKey, queue)
-    if (unknown !== undefined) return unknown
+    return unknown ?? this.findStoredPause(taskKey, queue, concurrencyKey)
+  }
+
+  /**
+   * Returns whether somebody has asked to hold the task back. Waiting for the metadata is no such
+   * pause, and neither is one that belongs to an outage.
+   */
+  isPausedOnPurpose(taskKey: string, { queue, extra }: TaskDefinition): boolean {
+    const scope = this.findStoredPause(taskKey, queue, extra?.concurrencyKey)
+    return scope !== undefined && !this.stopsSchedules
+  }
+
+  private findStoredPause(
+    taskKey: string,
+    queue: string,
+    concurrencyKey?: string,
+  ): PausedScope | undefined {
     const scopes = this.getPausedScopes()
     if (scopes.size === 0) return undefined
     if (scopes.has(clusterScope)) return clusterScope

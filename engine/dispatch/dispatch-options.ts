@@ -28,7 +28,10 @@ export interface DispatchOptions {
   /** Hands due tasks to other nodes with free slots. */
   readonly stealing: WorkStealingSource
   /** The pauses in force. */
-  readonly pauses: Pick<ActivePauses, 'pausedScopeOf' | 'isPaused' | 'nextEndMs' | 'stopsSchedules'>
+  readonly pauses: Pick<
+    ActivePauses,
+    'pausedScopeOf' | 'isPaused' | 'isPausedOnPurpose' | 'nextEndMs' | 'stopsSchedules'
+  >
   /** The lines of the tasks that wait for a worker or a permit. */
   readonly waiting: WaitingTasks
   /** Holds back the tasks for whose lines the node has no memory. */

@@ -66,7 +66,7 @@ export class ReadySorter {
     this.#handshakes = parts.handshakes
     this.#localLanes = parts.localLanes
     this.#breakerQueues = [hosts, keys]
-    this.#waitTimeouts = new WaitTimeouts({ due, clock, wakeAt }, hosts)
+    this.#waitTimeouts = new WaitTimeouts({ due, clock, wakeAt, pauses }, hosts)
     const appliedIndex = (): number => due().machine.appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
     this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })

@@ -18,7 +18,8 @@ function createShard() {
   let wakeAtMs = Infinity
   const clock = { ...systemClock, wallMs: () => node.nowMs, monotonicMs: () => node.nowMs }
   const wakeAt = (atMs: number): void => void (wakeAtMs = Math.min(wakeAtMs, atMs))
-  const timeouts = new WaitTimeouts({ due: shard.due, clock, wakeAt }, shard.hosts)
+  const pauses = { isPausedOnPurpose: () => true }
+  const timeouts = new WaitTimeouts({ due: shard.due, clock, wakeAt, pauses }, shard.hosts)
   const planPass = () => timeouts.plan(node.nowMs, new TimeSlice(clock, 1))
   const parkInPause = (): void => {
     for (const task of shard.due().takeReady(Infinity)) {

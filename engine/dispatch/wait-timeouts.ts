@@ -8,6 +8,7 @@
 //       released.
 // A retry ends at its maximum age, whatever it waits for (ATTEMPT-7).
 
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { isWaitList } from '#engine/dispatch/lanes/wait-list'
 import {
@@ -20,6 +21,7 @@ import {
   TimingWheel,
 } from '#machine'
 import type { BreakerQueues } from './admissions/breaker-queues.ts'
+import { findPausedRuns } from './pass/paused-runs.ts'
 import type { TimeSlice } from './pass/time-slice.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from './pass/work-plan.ts'
 
@@ -38,7 +40,9 @@ const recheckMs = 60_000
 const pruneFrom = 4_096
 
 export class WaitTimeouts {
-  private readonly options: Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'>
+  private readonly options: Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'> & {
+    readonly pauses: Pick<ActivePauses, 'isPausedOnPurpose'>
+  }
   private readonly hosts: BreakerQueues
   /** Timers are only hints: the task's record is checked when one fires. */
   private readonly wheel = new TimingWheel()
@@ -105,8 +109,10 @@ export class WaitTimeouts {
     }
     for (const row of loading) this.wheel.insert(row)
     if (ended.length === 0) return undefined
+    const keys = ended.map(({ key }) => key)
+    const pausedRuns = findPausedRuns(ended, this.options.pauses)
     return {
-      commands: [commandToFields({ type: 'EndWaits', keys: ended.map(({ key }) => key), notes })],
+      commands: [commandToFields({ type: 'EndWaits', keys, notes, pausedRuns })],
       bytes: ended.length * itemBytes + notes.reduce((sum, note) => sum + note.length, 0),
       settle: (error) => {
         if (error !== undefined) for (const task of ended) this.setTimer(task, asOfMs)

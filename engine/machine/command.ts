@@ -353,6 +353,8 @@ export interface SignalTask {
 export interface ExpireTasks {
   readonly type: 'ExpireTasks'
   readonly keys: readonly string[]
+  /** The positions of the schedules' runs that a pause holds back (CALLBACK-4). */
+  readonly pausedRuns?: readonly number[] | undefined
 }
 
 /**
@@ -364,6 +366,8 @@ export interface EndWaits {
   readonly keys: readonly string[]
   /** For each key, a description of what the task waited for. It is stored as the `endNote`. */
   readonly notes: readonly string[]
+  /** See `ExpireTasks.pausedRuns`. */
+  readonly pausedRuns?: readonly number[] | undefined
 }
 
 /** The leader proposes this to switch the state machine to the rules of a higher feature level. */
@@ -475,6 +479,10 @@ export interface ScheduleStep {
    * (SCHEDULE-16).
    */
   readonly isHeld?: boolean | undefined
+  /** True if somebody has paused the runs' queue or a wider scope, in any mode (CALLBACK-4). */
+  readonly areRunsPaused?: boolean | undefined
+  /** True if the leader's zone rules differ from those that planned the schedule (SCHEDULE-26). */
+  readonly hasNewZoneRules?: boolean | undefined
   /** If set, these replace the schedule's pinned days. */
   readonly pinnedDays?: PinnedDays | undefined
   /** The offsets of `settledMs` and `nextNominalMs`. If absent, the schedule forgets its own. */

@@ -105,6 +105,8 @@ export interface State extends OrderState {
   readonly successes: EntrySuccesses
   /** Tasks that the command being applied has ended (TASK-3). */
   readonly ended: TaskRecord[]
+  /** The numbers of those that the command attributes to a pause (CALLBACK-4). */
+  readonly endedByPause: Set<number>
   /** Ended tasks whose leases the command being applied has dropped (LEASE-7). */
   readonly stopped: TaskRecord[]
   /** Leases that the entry has taken from their executors. */
@@ -195,6 +197,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     leasesLostLeft: 0,
     successes: new EntrySuccesses(),
     ended: [],
+    endedByPause: new Set(),
     stopped: [],
     revoked: [],
     watched: new Set(),

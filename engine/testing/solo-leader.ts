@@ -21,6 +21,7 @@ export const noPauses: LeaderSchedulerOptions['pauses'] = {
   stopsSchedules: false,
   pausedScopeOf: () => undefined,
   isPaused: () => false,
+  isPausedOnPurpose: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
 }
 

@@ -24,6 +24,12 @@ const pins: readonly SeededRun[] = [
     seed: 551_358_136,
     test: 'a schedule is what the model says, seed 551358136',
   },
+  // New zone rules put a cron time before the planned time of another rule, and a closed day opened.
+  {
+    file: 'engine/api/schedules/zone-rules-model.test.ts',
+    seed: 278,
+    test: 'each local time runs once under changing zone rules, seed 278',
+  },
   // A starved node checked itself so rarely that it took over 30 s to stand aside.
   {
     file: 'test-cluster/sim/sick/sick-parts.test.ts',

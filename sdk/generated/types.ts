@@ -3982,7 +3982,10 @@ export type CallbackEvent =
   | 'DEAD_LETTER'
   /** The task is CANCELLED. */
   | 'CANCELLED'
-  /** The task is EXPIRED or the occurrence SKIPPED. */
+  /**
+   * The task is EXPIRED or the occurrence SKIPPED. A schedule's run is not reported if a pause was
+   * the cause.
+   */
   | 'MISSED'
 
 /** How often one task may be attempted. */

@@ -553,7 +553,10 @@ export function job<
      * oldest first.
      */
     readonly runDigest?: Run<readonly Input[], Out, Returned, Transaction>
-    /** Runs when the job has failed permanently, has expired, or was skipped by its schedule. */
+    /**
+     * Runs when the job has failed permanently, has expired, or was skipped by its schedule. It does
+     * not run for a scheduled run that a pause has prevented.
+     */
     readonly onFailure?: FailureHandler<NoInfer<Input>>
     /**
      * Set this to true if `onFailure` is supplied by the worker rather than here, so that producers

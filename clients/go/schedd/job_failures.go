@@ -21,8 +21,8 @@ import (
 // crash cannot lose it, and it is retried if it fails. OnFailure panics unless the job has the
 // option HasFailureHandler.
 //
-// The handler also runs when a schedule skips a run, and then gets the zero value of In. So check
-// the failure's state before you act on it.
+// The handler also runs when a schedule skips a run, except for a pause, and then gets the zero
+// value of In. So check the failure's state before you act on it.
 //
 // The handler is not called once the job has been redriven, or is known to have succeeded.
 //

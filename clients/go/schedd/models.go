@@ -533,7 +533,8 @@ const (
 	OnDeadLetter CallbackEvent = "CALLBACK_EVENT_DEAD_LETTER"
 	// The task is CANCELLED.
 	OnCancelled CallbackEvent = "CALLBACK_EVENT_CANCELLED"
-	// The task is EXPIRED or the occurrence SKIPPED.
+	// The task is EXPIRED or the occurrence SKIPPED. A schedule's run is not reported if a pause
+	// was the cause.
 	OnMissed CallbackEvent = "CALLBACK_EVENT_MISSED"
 	// The schedule's runs failed several times in a row.
 	OnConsecutiveFailures CallbackEvent = "CALLBACK_EVENT_CONSECUTIVE_FAILURES"

@@ -240,6 +240,15 @@ test('new zone rules leave the closed day after the planned run closed', async (
   assert.deepEqual(await scene.passTo('20T23:00'), ['19T08:00', '19T17:00'])
 })
 
+test('a run is not taken for a moved one whose instant the new rules give it', async (t) => {
+  // The run at 23:00 on the 19th also stands for the closed 20th, whose 23:00 becomes midnight.
+  const scene = await setUp(t, ['0 0,23 * * *'], '19T22:00', { mode: 'PREVIOUS_DAY' })
+  await scene.passTo('19T23:20')
+  await scene.upgrade(anHourAhead)
+  await scene.close('20', '25')
+  assert.deepEqual(await scene.passTo('21T12:00'), ['19T23:00', '20T23:00'])
+})
+
 test('a schedule that runs every hour does not stop for new zone rules', async (t) => {
   const scene = await setUp(t, ['0 * * * *'], '15T07:30', { timeZone: anHourAhead })
   await scene.passTo('15T08:20')

@@ -2,6 +2,7 @@
 // end those that no worker took in time. The state machine checks each task again when the entry is
 // applied.
 
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   computeLatestStartMs,
@@ -10,6 +11,7 @@ import {
   type TaskRecord,
   TimingWheel,
 } from '#machine'
+import { findPausedRuns } from '../pass/paused-runs.ts'
 import type { TimeSlice } from '../pass/time-slice.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from '../pass/work-plan.ts'
 
@@ -21,7 +23,9 @@ export const missedPerEntryMax = 256
 const pruneFrom = 4_096
 
 export class MissedStarts {
-  private readonly options: Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'>
+  private readonly options: Pick<LeaderContext, 'due' | 'clock' | 'wakeAt'> & {
+    readonly pauses: Pick<ActivePauses, 'isPausedOnPurpose'>
+  }
   /** Each timer fires just after a deadline on the shard clock. */
   private readonly deadlines = new TimingWheel()
   private scanAtMs = 0
@@ -47,7 +51,8 @@ export class MissedStarts {
     const { clock, wakeAt } = this.options
     const nowMs = clock.monotonicMs()
     if (this.deadlines.size === 0 || nowMs < this.scanAtMs) return undefined
-    const keys = this.scan(asOfMs, slice)
+    const tasks = this.scan(asOfMs, slice)
+    const keys = tasks.map(({ key }) => key)
     // A scan that has run out of time goes on in the next pass.
     const restMs = slice.isOver ? 1 : scanIntervalMs
     this.scanAtMs = nowMs + restMs
@@ -56,8 +61,10 @@ export class MissedStarts {
       wakeAt(clock.wallMs() + Math.max(restMs, nextMs - asOfMs))
     }
     if (keys.length === 0) return undefined
+    // A task stays in its line for workers if its queue is paused while it waits there.
+    const pausedRuns = findPausedRuns(tasks, this.options.pauses)
     return {
-      commands: [commandToFields({ type: 'ExpireTasks', keys })],
+      commands: [commandToFields({ type: 'ExpireTasks', keys, pausedRuns })],
       bytes: keys.length * itemBytes,
       settle: (error) => {
         if (error === undefined) return
@@ -70,11 +77,11 @@ export class MissedStarts {
     this.deadlines.insert({ dueMs: deadlineMs + 1, number, kind: 'FIRE', priority: 0, key })
   }
 
-  private scan(asOfMs: number, slice: TimeSlice): string[] {
+  private scan(asOfMs: number, slice: TimeSlice): TaskRecord[] {
     const due = this.options.due()
-    const keys = new Set<string>()
+    const late = new Map<string, TaskRecord>()
     const loading: DueRow[] = []
-    while (keys.size + loading.length < missedPerEntryMax && !slice.isOver) {
+    while (late.size + loading.length < missedPerEntryMax && !slice.isOver) {
       const row = this.deadlines.pop(asOfMs)
       if (row === undefined) break
       // A task that has left its wait list is noted again if it returns.
@@ -85,9 +92,10 @@ export class MissedStarts {
         continue
       }
       const task = due.machine.readTask(row.key)
-      if (task !== undefined && isTooLateToStart(task, asOfMs, due.machine.level)) keys.add(row.key)
+      if (task !== undefined && isTooLateToStart(task, asOfMs, due.machine.level))
+        late.set(row.key, task)
     }
     for (const row of loading) this.deadlines.insert(row)
-    return [...keys]
+    return [...late.values()]
   }
 }

@@ -57,7 +57,7 @@ export const workLimits = {
 } as const
 
 export interface WorkerMatcherOptions extends LeaderContext {
-  readonly pauses: Pick<ActivePauses, 'pausedScopeOf' | 'isPaused'>
+  readonly pauses: Pick<ActivePauses, 'pausedScopeOf' | 'isPaused' | 'isPausedOnPurpose'>
   /** The lines in which jobs wait for workers, whether or not they have limits. */
   readonly waiting: WaitingTasks
   readonly limits: ShardLimits

@@ -246,7 +246,8 @@ class StepPlanner {
     const { pinnedDays, looks } = this
     const pinned = pinnedDays ? { ...step, pinnedDays } : step
     const zoneOffsets = this.findOffsets(timeMs, keepsNextTime)
-    return { step: zoneOffsets ? { ...pinned, zoneOffsets } : pinned, looks }
+    const shift = this.timeline.isShifted && { hasNewZoneRules: true }
+    return { step: zoneOffsets ? { ...pinned, zoneOffsets, ...shift } : pinned, looks }
   }
 
   private findOffsets(nextMs: number, keepsNextTime: boolean): ScheduleStep['zoneOffsets'] {
@@ -327,7 +328,7 @@ class StepPlanner {
     this.closeSeries()
     this.runs += 1
     const isMissed = backlog !== undefined && timeMs < backlog.missedUntilMs
-    // The listed times of a delayed run can be the instants that its predecessor had under the old
+    // The listed times of a delayed run can be the instants that a buffered run had under the old
     // rules, and the state machine would then drop it as a repetition (SCHEDULE-21).
     const namesTimes = this.evaluator.movesRuns && this.timeline.undelay(timeMs) === timeMs
     this.items.push({

@@ -42,7 +42,7 @@ export interface ScheduleDriverOptions {
   readonly clock: Clock
   readonly cache: ScheduleCache
   /** The pauses in force. Without them, nothing counts as paused. */
-  readonly pauses?: Pick<ActivePauses, 'pausedScopeOf'>
+  readonly pauses?: Pick<ActivePauses, 'pausedScopeOf' | 'isPausedOnPurpose'>
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -84,7 +84,9 @@ export class ScheduleDriver {
         allowsOwedRuns: true,
       })
       if (planned === undefined) continue
-      const step = this.isHeld(schedule) ? { ...planned.step, isHeld: true } : planned.step
+      const held = this.isHeld(schedule) ? { ...planned.step, isHeld: true } : planned.step
+      const areRunsPaused = this.options.pauses?.isPausedOnPurpose(schedule.key, schedule.template)
+      const step = areRunsPaused ? { ...held, areRunsPaused } : held
       schedules.push(schedule)
       commands.push(commandToFields({ type: 'StepSchedule', key: schedule.key, step }))
       bytes += stepBytes + step.items.length * itemBytes

@@ -87,6 +87,7 @@ export async function startScheduler(
       stopsSchedules: false,
       pausedScopeOf: (_, queue) => (queue === fixture.pausedQueue ? queue : undefined),
       isPaused: (place) => place === fixture.pausedQueue,
+      isPausedOnPurpose: (_, { queue }) => queue === fixture.pausedQueue,
       nextEndMs: Number.POSITIVE_INFINITY,
     },
     limits: createSoloLimits(shard, catalog),

@@ -115,6 +115,7 @@ export function expireTasks(state: State, command: ExpireTasks): Outcome {
     if (task !== undefined && isTooLateToStart(task, presentClockMs(state), state.level)) {
       expireTask(state, task)
       expired.push(position)
+      if (command.pausedRuns?.includes(position)) state.endedByPause.add(task.number)
     }
     state.listener?.taskConsidered(key)
   }
@@ -127,6 +128,7 @@ export function endWaits(state: State, command: EndWaits): Outcome {
     const task = state.tasks.read(key)
     if (task !== undefined && endWait(state, task, command.notes[position] ?? '')) {
       ended.push(position)
+      if (command.pausedRuns?.includes(position)) state.endedByPause.add(task.number)
     }
     state.listener?.taskConsidered(key)
   }

@@ -253,6 +253,8 @@ export interface ScheduleLife {
    * none, or if the times were planned below feature level 17.
    */
   readonly zoneOffsets?: readonly ZoneOffsets[] | undefined
+  /** The last pause that has ended, with or without catch-up (CALLBACK-4). */
+  readonly lastPause?: TimeSpan | undefined
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */

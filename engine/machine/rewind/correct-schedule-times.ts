@@ -83,6 +83,7 @@ function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
     backlog: undefined,
     pinnedDays: undefined,
     zoneOffsets: undefined,
+    lastPause: undefined,
     // Runs that had not begun are taken back, and their times must run again (SCHEDULE-21).
     startedTimes: undefined,
     missedCount: 0,

@@ -42,6 +42,7 @@ import {
 import { appendPauseSpan } from './past-pauses.ts'
 import { forgetOutcomes } from './remembered-outcomes.ts'
 import { hasReplacedPayload, planRunUpdate } from './run-updates.ts'
+import { attributeSkipsToPause, rememberPause } from './paused-runs.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import type { ReservationRecord, TaskDefinition, TaskRecord } from '../records/records.ts'
 import { updateScheduleLife, startRedrivenRun } from './run-slots.ts'
@@ -112,6 +113,11 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
   let lastNominalMs = schedule.lastNominalMs
   if (step.isHeld === true) updateScheduleLife(state, schedule, { heldUntilMs: step.settledMs })
   if (step.pinnedDays) updateScheduleLife(state, schedule, { pinnedDays: step.pinnedDays })
+  // Under new zone rules, the instant of a started 23:00 can be that of the following midnight,
+  // which would then be dropped as a repetition (SCHEDULE-21).
+  if (step.hasNewZoneRules === true && lifeOf(schedule).startedTimes !== undefined) {
+    updateScheduleLife(state, schedule, { startedTimes: undefined })
+  }
   for (const item of step.items) {
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs
@@ -121,6 +127,8 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
     }
     if (item.type === 'skip') skip(state, schedule, item)
     else offerItem(state, schedule, item)
+    // The earlier run cannot start, so the pause is the cause of any overlap or full buffer.
+    if (item.type === 'run' && step.areRunsPaused === true) attributeSkipsToPause(state)
     // Process ended runs after each item, so that the result does not depend on how the leader
     // grouped occurrences into steps.
     processEndedTasks(state)
@@ -397,6 +405,7 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
       ...life,
       pause: undefined,
       pauses: catchUp ? life.pauses : appendPauseSpan(state, life, atMs),
+      ...rememberPause(state, life, atMs),
       ...(isManual ? { failuresForgiven: life.failuresInRow } : {}),
     }
   })
@@ -415,6 +424,7 @@ function resumeJitteredRuns(state: State, schedule: ScheduleRecord, command: Res
     leaveBuffer(state, schedule, run.nominalMs)
     skip(state, schedule, { type: 'skip', ...span, reason, isMissed: reason !== 'PAUSED' })
   }
+  attributeSkipsToPause(state)
   restartOverlappingRuns(state, schedule)
 }
 

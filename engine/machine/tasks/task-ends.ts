@@ -6,6 +6,7 @@
 
 import { countEnd } from '../groups/barriers.ts'
 import { notifyEnd } from './callbacks.ts'
+import { isLostToPause } from '../schedules/paused-runs.ts'
 import { reportEndToLineage } from './lineage.ts'
 import { releaseReservation } from './idempotency.ts'
 import { rememberCompletedCopy } from '../schedules/remembered-outcomes.ts'
@@ -25,7 +26,7 @@ export function processEndedTasks(state: State): void {
   // The task's record may already be removed.
   for (const task of ended) {
     if (task.extra !== undefined) releaseReservation(state, task)
-    notifyEnd(state, task)
+    if (!isLostToPause(state, task)) notifyEnd(state, task)
     if (task.extra?.lineage !== undefined) reportEndToLineage(state, task)
     if (task.extra?.family !== undefined) {
       if (task.state === 'CANCELLED') sweepChildren(state, task)
@@ -36,6 +37,7 @@ export function processEndedTasks(state: State): void {
     else if (task.state === 'COMPLETED') rememberCompletedCopy(state, task)
   }
   ended.length = 0
+  if (state.endedByPause.size > 0) state.endedByPause.clear()
 }
 
 /**

@@ -39,6 +39,7 @@ const unheld = {
   stopsSchedules: false,
   pausedScopeOf: () => undefined,
   isPaused: () => false,
+  isPausedOnPurpose: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
 }
 const success: AttemptReport = {

@@ -71,6 +71,8 @@ test('fields that a newer build added at the end are ignored', async () => {
       // In these fields 0 is a real value, so the placeholder is null.
       if (drawn.type === 'AdvanceClock') while (whole.length < 5) whole.push(null)
       if (drawn.type === 'DefineSchedule') while (whole.length < 16) whole.push(null)
+      if (drawn.type === 'ExpireTasks') while (whole.length < 3) whole.push(null)
+      if (drawn.type === 'EndWaits') while (whole.length < 4) whole.push(null)
       const length = least[drawn.type] ?? whole.length
       while (whole.length < length) whole.push(0)
       const fields = [...whole, ...more] as unknown as CommandFields

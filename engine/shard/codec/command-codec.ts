@@ -73,6 +73,7 @@ type Declarations = {
   readonly [C in Command as C['type']]: Numbered & Fields<Omit<C, 'type'>>
 }
 
+const pausedRuns = optional(listOf(number), { since: 17, isDroppable: true })
 const target = { key: text, expectedVersion: number }
 const creation = { key: text, definition, requestHash: number }
 const additions = { children: listOf(newChild), seals: flag }
@@ -139,7 +140,7 @@ const declared: Declarations = {
     mayOverrun: optional(flag, { since: 11, isDroppable: true, none: 0 }),
     isShared: optional(flag, { since: 13, isDroppable: true, none: 0 }),
   },
-  ExpireTasks: { code: 9, since: 0, keys: listOf(text) },
+  ExpireTasks: { code: 9, since: 0, keys: listOf(text), pausedRuns },
   CompleteAttempts: { code: 10, since: 0, sessionId: number, results: listOf(result) },
   RunTask: {
     code: 20,
@@ -185,7 +186,7 @@ const declared: Declarations = {
       }),
     ),
   },
-  EndWaits: { code: 25, since: 0, keys: listOf(text), notes: listOf(text) },
+  EndWaits: { code: 25, since: 0, keys: listOf(text), notes: listOf(text), pausedRuns },
   RaiseLevel: { code: 26, since: 10, level: number },
   CreateGroup: { code: 27, since: 10, ...creation, policy: waitPolicy, ...additions },
   AddChildren: {

@@ -190,7 +190,7 @@ export const zoneOffsets: Optional<readonly ZoneOffsets[]> = optional(
   { since: 17, isDroppable: true },
 )
 
-export const life = recordLayout<ScheduleLife>(34, {
+export const life = recordLayout<ScheduleLife>(35, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -227,6 +227,7 @@ export const life = recordLayout<ScheduleLife>(34, {
   startedTimes: optional(listOf(number), { since: 15 }),
   delayedRuns: optional(listOf(number), { since: 15 }),
   zoneOffsets,
+  lastPause: optional(recordLayout(2, { fromMs: number, untilMs: number }), { since: 17 }),
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
@@ -272,4 +273,6 @@ export const step = layout<ScheduleStep>({
   isHeld: optional(flag, { since: 11, isDroppable: true }),
   pinnedDays: optional(pinnedDays, { since: 14 }),
   zoneOffsets,
+  areRunsPaused: optional(flag, { since: 17, isDroppable: true }),
+  hasNewZoneRules: optional(flag, { since: 17, isDroppable: true }),
 })

@@ -293,7 +293,11 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
       }),
     ),
   }),
-  ExpireTasks: complete({ type: typed('ExpireTasks'), keys: list(text) }),
+  ExpireTasks: complete({
+    type: typed('ExpireTasks'),
+    keys: list(text),
+    pausedRuns: maybe(list(natural)),
+  }),
   SaveStep: complete({
     type: typed('SaveStep'),
     key: text,
@@ -316,7 +320,12 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     buckets: list(complete({ scope: text, fullAtMs: natural })),
   }),
   RaiseLevel: complete({ type: typed('RaiseLevel'), level: natural }),
-  EndWaits: complete({ type: typed('EndWaits'), keys: list(text), notes: list(text) }),
+  EndWaits: complete({
+    type: typed('EndWaits'),
+    keys: list(text),
+    notes: list(text),
+    pausedRuns: maybe(list(natural)),
+  }),
   CompleteAttempts: complete({
     type: typed('CompleteAttempts'),
     sessionId: natural,

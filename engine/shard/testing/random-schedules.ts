@@ -176,6 +176,7 @@ export function arbitraryLife(
     moveMsMax: maybe(natural),
     startedTimes: maybe(list(natural)),
     delayedRuns: maybe(list(natural)),
+    lastPause: maybe(complete({ fromMs: natural, untilMs: natural })),
     zoneOffsets,
   })
 }
@@ -211,6 +212,8 @@ const step: fc.Arbitrary<ScheduleStep> = complete({
   backlog: orUndefined(backlog),
   pinnedDays,
   isHeld: maybe(yes),
+  areRunsPaused: maybe(yes),
+  hasNewZoneRules: maybe(yes),
   zoneOffsets,
 })
 

@@ -196,8 +196,14 @@ export const attemptPromises: readonly ManualPromise[] = [
       for (const run of h.c.callbacks ? h.runs : []) {
         const events = h.callbacks.filter(({ about }) => about === run.taskId).map((e) => e.event)
         const told = events.filter((event) => Object.values(eventOf).includes(event)).join()
+        // No callback reports what a pause has caused. testkit/paused-runs.test.ts checks which
+        // other skips and expiries those are, so here a case with a pause allows both.
+        const hasPause =
+          h.c.subject !== 'tasks' && (h.c.event.includes('pause') || h.c.failures !== 'go on')
+        const mayBeSilent = hasPause && eventOf[run.state] === 'MISSED'
+        const expected = run.reason === 'PAUSED' ? '' : eventOf[run.state]
         yield [
-          told === eventOf[run.state],
+          told === expected || (mayBeSilent && told === ''),
           `${describeRun(run)} is ${run.state}, and told "${told}"`,
         ]
         const isUnclear = (one: Delivery): boolean =>

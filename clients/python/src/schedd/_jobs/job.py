@@ -296,8 +296,8 @@ class Job[**P, R]:
         The function receives a JobFailed and the job's arguments. It runs as a separate task, so it
         is retried if it raises.
 
-        It also runs when a schedule skips a run, and then gets None for each required argument. So
-        check the failure's state before you act on it.
+        It also runs when a schedule skips a run, except for a pause, and then gets None for each
+        required argument. So check the failure's state before you act on it.
         """
         definition = self._definition
         if definition.own_on_failure is not None:
