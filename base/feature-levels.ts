@@ -165,6 +165,8 @@ export const rulesSince = {
   pausesCallNoHandler: 17,
   /** An update of a schedule's runs gives manual and backfilled ones its payload and target. */
   manualRunsTakeContent: 17,
+  /** Neither an occurrence nor a wait in the buffer ends a backfilled run (SCHEDULE-40). */
+  backfilledRunsAreKept: 17,
 } as const
 
 /**

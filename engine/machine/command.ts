@@ -568,6 +568,8 @@ export interface TriggerSchedule extends ConditionalWrite {
   readonly overlap?: OverlapPolicy | undefined
   /** Overrides the schedule's task template for these runs. */
   readonly definition?: TaskDefinition | undefined
+  /** If set, a later schedule with the same key, which has another number, counts as missing. */
+  readonly scheduleNumber?: number | undefined
 }
 
 export interface RemoveSchedule extends Removal {

@@ -4,14 +4,35 @@
 //       backfill can offer it again. Backfilled runs have `bufferMax` places of their own.
 //   SCHEDULE-24. While a backfilled run is buffered or unfinished, BUFFER_ALL skips another run
 //       only if `limits.bufferedRunsMax` of them wait.
+//   SCHEDULE-40. The schedule's own occurrences never replace a backfilled run, and its time in the
+//       buffer does not count against its start deadline.
 
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
-import type { TaskRecord } from '../records/records.ts'
-import type { BufferedRun, ScheduleLife } from '../records/schedule-records.ts'
+import type { RunSource, TaskRecord } from '../records/records.ts'
+import { type BufferedRun, isOwn, type ScheduleLife } from '../records/schedule-records.ts'
+import type { State } from '../state.ts'
 import { bufferedBytes } from '../store/record-sizes.ts'
 import { hasFreeSlot } from './run-slots.ts'
 
 const isBackfilled = (run: BufferedRun): boolean => run.source === 'BACKFILL'
+
+/**
+ * Returns whether a new run from this source leaves backfilled runs alone under CANCEL_OTHER and
+ * TERMINATE_OTHER. Those policies assume that a newer run makes an older one needless, but somebody
+ * has asked for each backfilled period.
+ */
+export function sparesBackfilledRuns(state: State, source: RunSource): boolean {
+  return isOwn(source) && isRuleActive(state, 'backfilledRunsAreKept')
+}
+
+/**
+ * Returns whether a run's start deadline counts from the moment at which it leaves the buffer. A
+ * backfill fills the buffer at once, so all but its first few runs would otherwise expire there.
+ */
+export function restartsDeadline(state: State, run: BufferedRun): boolean {
+  return isBackfilled(run) && isRuleActive(state, 'backfilledRunsAreKept')
+}
 
 /** Counts the runs to which `bufferMax` applies. Owed and redriven runs have their own limits. */
 export function countBuffered({ buffer }: ScheduleLife): { backfilled: number; others: number } {

@@ -491,6 +491,7 @@ function rebuildRemovalOutcome({ task, attempt = 0, cancelled = 0 }: Reservation
 export function triggerSchedule(state: State, command: TriggerSchedule): Outcome {
   const schedule = state.schedules.read(command.key)
   if (schedule === undefined) return notFound
+  if ((command.scheduleNumber ?? schedule.number) !== schedule.number) return notFound
   const { version } = schedule
   const { requestHash: hash, expectedVersion, isExact, source, definition } = command
   const life = lifeOf(schedule)

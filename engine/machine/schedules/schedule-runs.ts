@@ -19,6 +19,8 @@ import {
   hasRoomForBackfill,
   isBeingBackfilled,
   reorderAfterBackfilledRun,
+  restartsDeadline,
+  sparesBackfilledRuns,
 } from './backfill-room.ts'
 import { buildInheritedFields } from './buffered-runs.ts'
 import { wasPassedOver } from './describe-outcome.ts'
@@ -143,17 +145,22 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
       return buffer(state, schedule, { run, max: 1, reason: 'BUFFER_FULL' })
     case 'BUFFER_ALL':
       return bufferIfRoom(state, schedule, run)
-    case 'CANCEL_OTHER': {
-      replaceOldest(state, life, schedule)
-      const max = life.policy.concurrentRunsMax
-      return buffer(state, schedule, { run, max, reason: 'OVERLAP', overtakes: true })
-    }
+    case 'CANCEL_OTHER':
+      replaceOldest(state, findOldestRun(state, schedule, sparesBackfilledRuns(state, source)))
+      return awaitNextSlot(state, schedule, run)
     case 'TERMINATE_OTHER': {
-      const oldest = findOldestRun(state, life, schedule)
+      const oldest = findOldestRun(state, schedule, sparesBackfilledRuns(state, source))
       if (oldest !== undefined) cancelNow(state, oldest, { hash: 0, reason: '', end: 'REPLACED' })
+      // Only backfilled runs are in the way.
+      else if (findOldestRun(state, schedule, false)) return awaitNextSlot(state, schedule, run)
       return startRun(state, schedule, run)
     }
   }
+}
+
+function awaitNextSlot(state: State, schedule: ScheduleRecord, run: BufferedRun): RunAnswer {
+  const max = lifeOf(schedule).policy.concurrentRunsMax
+  return buffer(state, schedule, { run, max, reason: 'OVERLAP', overtakes: true })
 }
 
 /** Applies BUFFER_ALL, which never pushes a waiting run out of the buffer. */
@@ -309,7 +316,7 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
  * "Now" is the shard clock, which a quorum agreed on; the proposer's own clock may be wrong.
  */
 function chooseStartTime(state: State, definition: TaskDefinition, run: BufferedRun): number {
-  return definition.startDeadlineMs > 0
+  return definition.startDeadlineMs > 0 && !restartsDeadline(state, run)
     ? run.fireAtMs
     : Math.max(run.fireAtMs, presentClockMs(state))
 }
@@ -406,20 +413,19 @@ export function skip(
 
 function findOldestRun(
   state: State,
-  life: ScheduleLife,
   schedule: ScheduleRecord,
+  sparesBackfilled: boolean,
 ): TaskRecord | undefined {
-  for (const nominalMs of life.runs) {
+  for (const nominalMs of lifeOf(schedule).runs) {
     const task = state.tasks.read(occurrenceKey(schedule.key, nominalMs))
     if (task === undefined || hasEnded(task) || task.extra?.isReplaced === true) continue
-    return task
+    if (!sparesBackfilled || task.origin?.run?.source !== 'BACKFILL') return task
   }
   return undefined
 }
 
 /** The oldest run gets no further attempt, and its executor is asked to stop the current one. */
-function replaceOldest(state: State, life: ScheduleLife, schedule: ScheduleRecord): void {
-  const oldest = findOldestRun(state, life, schedule)
+function replaceOldest(state: State, oldest: TaskRecord | undefined): void {
   if (oldest === undefined) return
   if (isWaiting(oldest)) {
     cancelNow(state, oldest, { hash: 0, reason: '', end: 'REPLACED' })

@@ -73,6 +73,7 @@ test('fields that a newer build added at the end are ignored', async () => {
       if (drawn.type === 'DefineSchedule') while (whole.length < 16) whole.push(null)
       if (drawn.type === 'ExpireTasks') while (whole.length < 3) whole.push(null)
       if (drawn.type === 'EndWaits') while (whole.length < 4) whole.push(null)
+      if (drawn.type === 'TriggerSchedule') while (whole.length < 10) whole.push(null)
       const length = least[drawn.type] ?? whole.length
       while (whole.length < length) whole.push(0)
       const fields = [...whole, ...more] as unknown as CommandFields

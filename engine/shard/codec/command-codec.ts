@@ -254,6 +254,8 @@ const declared: Declarations = {
     overlap: optional(overlap, { since: 0, none: -1 }),
     definition: optional(definition, { since: 0, none: 0 }),
     requestHash: number,
+    // If this is dropped, only the proposer's read just before the command checks the number.
+    scheduleNumber: optional(number, { since: 17, isDroppable: true }),
   },
   RemoveSchedule: {
     code: 35,

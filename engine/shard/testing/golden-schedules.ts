@@ -166,6 +166,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
       triggered,
       { ...triggered, source: 'MANUAL', isExact: false, overlap: 'ALLOW_ALL', definition },
       { ...triggered, runs: [{ nominalMs: at, fireAtMs: at + 1, listedTimes }] },
+      { ...triggered, scheduleNumber: 3 },
     ],
     RemoveSchedule: [
       { type: 'RemoveSchedule', ...changed, cancelsRuns: true, memoryMs: 60_000 },

@@ -272,6 +272,7 @@ export function arbitraryScheduleCommands(definition: fc.Arbitrary<TaskDefinitio
       isExact: flag,
       overlap: maybe(overlap),
       definition: maybe(definition),
+      scheduleNumber: maybe(natural),
     }),
     RemoveSchedule: complete({
       type: typed('RemoveSchedule'),
