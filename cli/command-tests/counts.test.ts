@@ -44,12 +44,27 @@ test('changes to schedules count their tasks first', async () => {
 test('a backfill counts first, and keeps its request id for the real call', async () => {
   node.answers = { BackfillSchedule: { operation } }
   const range = '--from 2020-01-01T00:00:00Z --until 2020-02-01T00:00:00Z'
-  assert.match(await said(`schedule backfill a ${range} --request-id r`), /up to 31 occurrences/)
+  assert.match(
+    await said(`schedule backfill a ${range} --request-id r`),
+    /this runs 31 occurrences/,
+  )
   const sent = node.calls.map(({ request }) => [request['dryRun'], request['requestId'] === 'r'])
   assert.deepEqual(sent, [
     [true, false],
     [false, true],
   ])
+})
+
+test('a backfill that its count refuses fails the command, even without --wait', async () => {
+  const error = { code: 9, message: 'schedule a cannot tell' }
+  node.answers = {
+    BackfillSchedule: { operation: { operationId: 'op-1', state: 'OPERATION_STATE_PENDING' } },
+    WaitOperation: { operation: { operationId: 'op-1', state: 'OPERATION_STATE_FAILED', error } },
+  }
+  const range = ['--from', '2020-01-01T00:00:00Z', '--until', '2020-02-01T00:00:00Z']
+  const { code, stdout } = await run(['schedule', 'backfill', 'a', ...range])
+  assert.notEqual(code, 0)
+  assert.match(stdout, /failed: schedule a cannot tell/)
 })
 
 test('apply --prune counts its deletions first', async (t) => {

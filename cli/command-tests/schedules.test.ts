@@ -412,7 +412,18 @@ describe('driving', () => {
       BackfillSchedule: { operation },
     }
     const range = ['--from', due, '--until', due, '--rate', '50', '--max', '20', '--newest-first']
-    await run(['schedule', 'backfill', 's', ...range, '--overlap', 'skip', '--queue', 'slow'])
+    await run([
+      'schedule',
+      'backfill',
+      's',
+      ...range,
+      '--force',
+      '--overlap',
+      'skip',
+      '--queue',
+      'slow',
+    ])
+    assert.equal(sent(-2)['force'], true)
     const { startTime, endTime, maxPerSecond, maxAffected, newestFirst, overrides } = sent(-2)
     assert.deepEqual([startTime, endTime, maxPerSecond, maxAffected], [dueAt, dueAt, 50, '20'])
     assert.deepEqual([newestFirst, (overrides as Fields)['queue']], [true, 'slow'])

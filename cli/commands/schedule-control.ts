@@ -158,12 +158,14 @@ export const scheduleControlCommands = [
     summary: 'run the occurrences of a past period that did not run, in an operation',
     options: {
       ...runOptions,
+      '--overlap <policy>': `${overlapNames.map(kebabCase).join(', ')} (default: buffer-all, unless the schedule allows all)`,
       '--from <time>': 'first nominal time, inclusive',
       '--until <time>': 'last nominal time, exclusive; not in the future',
       '--rate <per second>': 'tasks created per second (default: 10)',
-      '--max <count>': 'refuse if there are more occurrences (default: 10000)',
+      '--max <count>': 'refuse if more occurrences would run (default: 10000)',
+      '--force': 'also run the times without a record, which may have run before',
       '--newest-first': 'start with the newest occurrence',
-      '--dry-run': 'count the occurrences without running them',
+      '--dry-run': 'say what would run, without running it',
       ...flags.wait,
     },
     examples: [`schedule backfill report ${exampleRange}`],
@@ -186,9 +188,12 @@ export const scheduleControlCommands = [
         maxAffected: parseOptionalInteger(options.max, '--max') ?? 0,
         dryRun: options.dryRun === true,
         newestFirst: options.newestFirst === true,
+        force: options.force === true,
       }
-      await announceBackfill(session, request)
-      await followOperation(session, await session.write('BackfillSchedule', request), options)
+      // If the dry run has failed, the operation's own count may refuse it too.
+      const awaitsCount = !(await announceBackfill(session, request))
+      const response = await session.write('BackfillSchedule', request)
+      await followOperation(session, response, { ...options, awaitsCount })
     },
   }),
 ]

@@ -1,5 +1,6 @@
 // Says how many tasks a change to schedules affects, before the change is made.
 
+import { apiLimits } from '#proto'
 import type { RequestOf } from '#sdk'
 import { announce, type Count, countTasks } from './bulk.ts'
 import type { ScheduleFilter } from './schedule-filter.ts'
@@ -50,17 +51,23 @@ export async function announceUpdatedTasks(session: Session, scheduleId: string)
 }
 
 /**
- * Prints how many occurrences a backfill will run. The number is an upper bound, because the dry
- * run also counts the occurrences that have already run.
+ * Prints how many occurrences a backfill will run. Returns whether its dry run has shown that the
+ * backfill will be accepted.
  */
 export async function announceBackfill(
   session: Session,
   request: RequestOf<'BackfillSchedule'>,
-): Promise<void> {
-  await announce(session, { verb: 'runs up to', noun: 'occurrence' }, async () => {
+): Promise<boolean> {
+  let isAccepted = false
+  await announce(session, { verb: 'runs', noun: 'occurrence' }, async () => {
     // This call must not use --request-id, or the real backfill would be taken for a repeat of it.
     const { operation } = await session.call('BackfillSchedule', { ...request, dryRun: true })
-    if (operation?.state === 'OPERATION_STATE_SUCCEEDED') return { count: operation.succeededCount }
-    throw new Error(operation?.error?.message ?? 'the dry run has not finished')
+    if (operation?.state !== 'OPERATION_STATE_SUCCEEDED') {
+      throw new Error(operation?.error?.message ?? 'the dry run has not finished')
+    }
+    const count = Number(operation.succeededCount)
+    isAccepted = count <= (Number(request.maxAffected) || apiLimits.backfillCountDefault)
+    return { count }
   })
+  return isAccepted
 }

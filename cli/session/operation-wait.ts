@@ -20,18 +20,30 @@ export function noteUndo(out: Session['out'], operation: Operation__Output): voi
   out.note(`${condition}${first}"schedctl op undo ${operationId}" undoes this`)
 }
 
+interface FollowOptions {
+  readonly wait?: boolean
+  readonly max?: string
+  /** True if the operation's count may refuse it even without `--max`. */
+  readonly awaitsCount?: boolean
+}
+
 /** Reports the start of an operation or, with `wait` or once it has ended, its outcome. */
 export async function followOperation(
   { call, done, out, checkNamespace }: Session,
   response: { readonly operation: Operation__Output | null },
-  { wait = false, max }: { readonly wait?: boolean; readonly max?: string },
+  { wait = false, max, awaitsCount = false }: FollowOptions,
 ): Promise<void> {
   let operation = response.operation as Operation__Output
   const { operationId, detail } = operation
   const name = `operation/${operationId}`
   // An operation counts its matches before it changes anything. Even without --wait, wait for that
   // count, so that the user learns if `--max` refuses the operation.
-  while (max !== undefined && !wait && !isOver(operation) && !hasBegun(operation)) {
+  while (
+    (max !== undefined || awaitsCount) &&
+    !wait &&
+    !isOver(operation) &&
+    !hasBegun(operation)
+  ) {
     const polled = await call('WaitOperation', { operationId, timeout })
     operation = polled.operation as Operation__Output
   }

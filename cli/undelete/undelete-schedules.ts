@@ -103,6 +103,6 @@ function describeSkippedRuns({ id, skippedRuns }: ScheduleCandidate): string {
   if (skippedRuns.length === 0) return ''
   const from = new Date(Math.min(...skippedRuns)).toISOString()
   const until = new Date(Math.max(...skippedRuns) + 1).toISOString()
-  const command = `schedule backfill ${id} --from ${from} --until ${until} --overlap buffer-all`
+  const command = `schedule backfill ${id} --from ${from} --until ${until}`
   return `; the deletion skipped waiting runs (${skippedRuns.length}), which "${command}" starts`
 }

@@ -54,6 +54,8 @@ export const errorTable = {
   GROUP_REFUSED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The call would break a rule or limit of steps. The message says which, and what to do. */
   STEP_REFUSED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
+  /** A backfill cannot tell whether some of its times have run. Narrow it, or set `force`. */
+  BACKFILL_REFUSED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The resource has changed since you read its `etag`. Read it again before you retry. */
   VERSION_MISMATCH: { grpc: status.ABORTED, tryAgain: 'no' },
   /** The request id was used before for a different request. */

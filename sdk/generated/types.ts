@@ -3468,8 +3468,7 @@ export interface BegunOperation {
   readonly totalCount: number
   /**
    * How many resources were changed or, in a dry run, would be. A redrive counts the tasks that it
-   * queued again, whether or not they then succeed. If the node that ran a backfill died, the runs
-   * of its last half second may count as unchanged.
+   * queued again, whether or not they then succeed.
    */
   readonly succeededCount: number
   /** How many resources could not be changed. */

@@ -304,8 +304,9 @@ export class ScheduleClient {
   }
 
   /**
-   * Starts an operation that runs the occurrences of a past period, except those that have already
-   * run.
+   * Starts an operation that runs the missed occurrences of a past period, and leaves out those
+   * that have run. If it cannot tell whether a time has run, the call or its operation fails with
+   * `BACKFILL_REFUSED` before anything runs.
    */
   async backfill(scheduleId: string, options: BackfillOptions): Promise<ReturnedBegunOperation> {
     const request = {
@@ -318,6 +319,7 @@ export class ScheduleClient {
       dryRun: options.dryRun === true,
       maxAffected: options.maxAffected ?? 0,
       newestFirst: options.newestFirst === true,
+      force: options.force === true,
     }
     return operationOf(await this.calls.fetch('BackfillSchedule', 'operation', request, options))
   }

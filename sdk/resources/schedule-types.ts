@@ -99,18 +99,26 @@ export interface BackfillOptions extends NamespaceOptions, RunOverrides {
   readonly from: TimeInput
   /** The end of the period to backfill, exclusive. It must not be in the future. */
   readonly until: TimeInput
-  /** The overlap policy for the backfilled runs. Defaults to the schedule's policy. */
+  /**
+   * The overlap policy for the backfilled runs. The default skips none of them: it is `BUFFER_ALL`,
+   * unless the schedule has `ALLOW_ALL`.
+   */
   readonly overlap?: OverlapPolicy
   /** The maximum number of tasks to create per second. Defaults to 10. */
   readonly perSecond?: number
-  /** Only counts the occurrences, without running them. Defaults to false. */
+  /** Only counts the occurrences that would run. Defaults to false. */
   readonly dryRun?: boolean
   /**
-   * A safety limit. If the period has more occurrences than this, none are created. Defaults to
+   * A safety limit. If more occurrences than this would run, none does. Defaults to
    * 10,000.
    */
   readonly maxAffected?: number
   readonly newestFirst?: boolean
+  /**
+   * Also runs the times that have no record, although they may have run before. Those that are
+   * known to have run are still left out. Defaults to false.
+   */
+  readonly force?: boolean
 }
 
 export interface BulkScheduleOptions extends NamespaceOptions {

@@ -39,6 +39,7 @@ const (
 	ErrDedupeKeyHeld       Code = "DEDUPE_KEY_HELD"
 	ErrGroupRefused        Code = "GROUP_REFUSED"
 	ErrStepRefused         Code = "STEP_REFUSED"
+	ErrBackfillRefused     Code = "BACKFILL_REFUSED"
 	ErrVersionMismatch     Code = "VERSION_MISMATCH"
 	ErrRequestReused       Code = "REQUEST_REUSED"
 	ErrStaleLease          Code = "STALE_LEASE"

@@ -1789,8 +1789,7 @@ type Operation struct {
 	// How many resources the operation covers, as far as is known.
 	TotalCount int64
 	// How many resources were changed or, in a dry run, would be. A redrive counts the tasks that
-	// it queued again, whether or not they then succeed. If the node that ran a backfill died, the
-	// runs of its last half second may count as unchanged.
+	// it queued again, whether or not they then succeed.
 	SucceededCount int64
 	// How many resources could not be changed.
 	FailedCount int64

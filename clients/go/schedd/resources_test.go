@@ -114,6 +114,19 @@ func TestScheduleHistory(t *testing.T) {
 	check(t, errorOf(schedules.ExplainPeriod(ctx, "past", "March", "")), ErrInvalidArgument)
 }
 
+func TestBackfill(t *testing.T) {
+	t.Parallel()
+	ctx, client := t.Context(), newTestClient(t, nodeConfig(t))
+	spec := ScheduleSpec{Cron: []string{"0 9 1 1 *"}}
+	must(client.Schedules.Create(ctx, Schedule{ID: "b", Spec: spec, Task: TaskTemplate{Target: ToWorker("job")}}))
+	from := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
+	period := TimeRange{From: from, Until: from.AddDate(3, 0, 0)}
+	counted := must(client.Schedules.Backfill(ctx, "b", period, BackfillOptions{DryRun: true, Force: true}))
+	equal(t, []any{counted.DryRun, counted.TotalCount}, []any{true, int64(3)})
+	begun := must(client.Schedules.Backfill(ctx, "b", period, BackfillOptions{}))
+	equal(t, must(client.Operations.Wait(ctx, begun.ID)).SucceededCount, 3)
+}
+
 func TestQueues(t *testing.T) {
 	t.Parallel()
 	ctx, client := t.Context(), newTestClient(t, nodeConfig(t))

@@ -65,6 +65,35 @@ func (s Schedules) Trigger(ctx context.Context, id string, options ...Option) (*
 	return fetch[Task](ctx, s.client, r, "task")
 }
 
+// BackfillOptions limits a backfill, and says how its runs take place.
+type BackfillOptions struct {
+	// Force also runs the times that have no record, although they may have run before.
+	Force bool
+	// DryRun only counts the occurrences that would run.
+	DryRun bool
+	// OverlapPolicy applies to these runs. The default skips none of them.
+	OverlapPolicy OverlapPolicy
+	// NewestFirst starts with the newest occurrence.
+	NewestFirst bool
+	// MaxAffected refuses the backfill if more occurrences would run. The default is 10,000.
+	MaxAffected int64
+	// MaxPerSecond limits how fast tasks are created. The default is 10.
+	MaxPerSecond float64
+}
+
+// Backfill runs the missed occurrences of a past period, and none that has run. The period includes
+// From and excludes Until. If it cannot tell whether a time has run, the call fails with
+// ErrBackfillRefused, or its operation fails, before anything runs.
+func (s Schedules) Backfill(ctx context.Context, id string, period TimeRange, how BackfillOptions, options ...Option) (*Operation, error) {
+	fields := object{
+		"startTime": period.From, "endTime": period.Until, "force": how.Force, "dryRun": how.DryRun,
+		"overlapPolicy": how.OverlapPolicy, "newestFirst": how.NewestFirst,
+		"maxAffected": how.MaxAffected, "maxPerSecond": how.MaxPerSecond,
+	}
+	r := s.client.newRequest(http.MethodPost, "schedules", fields, options...).on(id, ":backfill")
+	return fetch[Operation](ctx, s.client, r, "operation")
+}
+
 // Delete deletes a schedule. It takes [CancelTasks], [AllowMissing] and [WithEtag].
 func (s Schedules) Delete(ctx context.Context, id string, options ...Option) error {
 	r := s.client.newRequest(http.MethodDelete, "schedules", nil, options...).on(id, "")

@@ -176,6 +176,16 @@ class LiveTest(unittest.TestCase):
             )
         self.assertTrue(schedules.create("c", **yearly, request_id="r.2").existing)
 
+    def test_backfill(self) -> None:
+        schedules = self.client.schedules
+        schedules.create("b", cron="@yearly", task={"worker": "w"})
+        start, until = datetime(2020, 1, 1, tzinfo=UTC), datetime(2023, 1, 1, tzinfo=UTC)
+        counted = schedules.backfill("b", from_=start, until=until, dry_run=True, force=True)
+        self.assertEqual((counted.dry_run, counted.total_count), (True, 3))
+        begun = schedules.backfill("b", from_=start, until=until, overlap_policy="SKIP")
+        ended = self.client.operations.wait(begun.operation_id)
+        self.assertEqual((ended.succeeded_count, ended.failed_count), (1, 2))
+
     def test_schedules(self) -> None:
         schedules = self.client.schedules
         made = schedules.create(

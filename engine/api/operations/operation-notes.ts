@@ -28,6 +28,10 @@ const texts = {
   REDRIVEN:
     'redriven in a group, chain or schedule, or at a step, instead of copied, under the same key',
   RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",
+  MISSED: "missed, or from before the schedule's creation",
+  MAY_HAVE_RUN: 'included because of force; there is no record, so this may repeat work',
+  HAS_RUN: 'left out, because a run has taken place or is under way',
+  IN_EARLIER_BACKFILL: 'left to an earlier backfill, which has not finished',
   RAN_ON_ANOTHER_DAY: 'left out, because the run was on another day, before a calendar changed',
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
   STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',

@@ -39,6 +39,8 @@ export interface PageOptions {
   /** The maximum number of resources to change. */
   readonly limit: number
   readonly timeoutMs: number
+  /** The number of resources that the earlier pages have changed. */
+  readonly succeededCount?: number
   /** True if the previous page has found no room. */
   readonly hasWaited?: boolean
   /**

@@ -71,7 +71,7 @@ const reasonWords: Readonly<Record<MissReason, readonly [cause: string, remedy: 
   ],
   downtime: [
     'left out by the catch-up policy after an outage, a backlog or a pause',
-    'Backfill them with the overlap policy buffer-all, or change the catch-up policy.',
+    'Backfill them, or change the catch-up policy.',
   ],
   quota: ['a quota of the namespace was reached', 'Raise the quota, and backfill them.'],
 }

@@ -173,6 +173,8 @@ async function backfill({ prng, model, fixture, backfilled }: World): Promise<vo
     endTime: at(untilMs),
     maxPerSecond: 1_000,
     overlapPolicy: `OVERLAP_POLICY_${overlap}`,
+    // The schedule may have had other times then.
+    force: true,
   }
   const { times, waits } = model.backfill(fromMs, untilMs, overlap)
   for (const timeMs of times) backfilled.add(timeMs)

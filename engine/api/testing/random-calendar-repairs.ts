@@ -35,8 +35,10 @@ interface World {
   readonly offsetsMs: readonly number[]
   readonly hasTwoDays: boolean
   readonly holidays: Set<number>
-  /** The nominal time of each retained run, and the times that it stands for. */
+  /** The nominal time of each known run, and the times that it stands for. */
   readonly runs: Map<number, number[]>
+  /** The runs of which only an outcome is left. */
+  readonly deleted: Set<number>
   isPaused: boolean
 }
 
@@ -102,8 +104,12 @@ async function backfill(world: World): Promise<void> {
   }
   const start = (more: object) =>
     runOperation(fixture, 'ScheduleService/BackfillSchedule', { ...request, ...more })
-  const count = Number((await start({ dryRun: true })).totalCount)
-  const done = await start({ maxAffected: Math.max(count, 1) })
+  // A day that was opened after it had passed has no record, so it needs force.
+  const { totalCount, notes } = await start({ dryRun: true, force: true })
+  const count = Number(totalCount)
+  const force = notes.some(({ code }) => code === 'MAY_HAVE_RUN')
+  if (force) await assert.rejects(fixture.schedules('BackfillSchedule', request), /cannot tell/)
+  const done = await start({ maxAffected: Math.max(count, 1), force })
   assert.equal(done.state, 'OPERATION_STATE_SUCCEEDED')
   const added = await findNewRuns(world)
   assert.deepEqual([added.length, Number(done.succeededCount)], [count, count], 'the dry run holds')
@@ -129,18 +135,27 @@ function describeIt({ prng, fixture }: World): Promise<unknown> {
   return fixture.schedules('UpdateSchedule', { schedule, updateMask: { paths: ['description'] } })
 }
 
-/** A time whose run has been removed may be backfilled again. */
-async function deleteRun({ prng, fixture, runs }: World): Promise<void> {
-  if (runs.size === 0) return
-  const nominalMs = prng.pick([...runs.keys()])
+function pickRetainedRun({ prng, runs, deleted }: World): number | undefined {
+  const retained = [...runs.keys()].filter((nominalMs) => !deleted.has(nominalMs))
+  return retained.length === 0 ? undefined : prng.pick(retained)
+}
+
+/** Without outcomes, a time whose run has been removed can be backfilled again with force. */
+async function deleteRun(world: World): Promise<void> {
+  const { fixture, runs, deleted } = world
+  const nominalMs = pickRetainedRun(world)
+  if (nominalMs === undefined) return
   await fixture.ask('TaskService/DeleteTask', { taskId: runId(nominalMs), force: true })
-  runs.delete(nominalMs)
+  if (fixture.level === latestLevel) deleted.add(nominalMs)
+  else runs.delete(nominalMs)
 }
 
 /** A copy repeats a run on purpose, and changes nothing for a backfill. */
-async function copyRun({ prng, fixture, runs }: World): Promise<void> {
-  if (runs.size === 0) return
-  const taskId = runId(prng.pick([...runs.keys()]))
+async function copyRun(world: World): Promise<void> {
+  const { fixture } = world
+  const nominalMs = pickRetainedRun(world)
+  if (nominalMs === undefined) return
+  const taskId = runId(nominalMs)
   await fixture.ask('TaskService/CancelTask', { taskId })
   await fixture.ask('TaskService/RerunTask', { taskId })
 }
@@ -164,6 +179,10 @@ function move({ holidays, shiftMs }: World, listedMs: number): number {
 async function findNewRuns(world: World): Promise<number[]> {
   const { fixture, runs, offsetsMs, hasTwoDays } = world
   const { tasks } = await fixture.schedules<Page>('ListOccurrences', { scheduleId, pageSize: 500 })
+  for (const nominalMs of world.deleted) {
+    const record = fixture.shard.replica.machine.readTask(`default/${runId(nominalMs)}`)
+    assert.notEqual(record?.origin?.run?.source, 'BACKFILL', `${iso(nominalMs)} runs again`)
+  }
   const added = tasks
     .filter(({ state }) => state !== 'TASK_STATE_SKIPPED')
     .map(({ nominalTime }) => timestampMs(nominalTime) ?? 0)
@@ -214,6 +233,7 @@ async function play(t: TestContext, seed: number, mode: string): Promise<void> {
     hasTwoDays,
     holidays: new Set(),
     runs: new Map(),
+    deleted: new Set(),
     isPaused: false,
   }
   const weighted = actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act))

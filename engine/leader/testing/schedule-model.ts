@@ -42,6 +42,8 @@ export class ScheduleModel {
   readonly ends = new Map<number, { readonly run: ModelRun; readonly atMs: number }>()
   /** The nominal times of the runs, in the order in which their tasks were created. */
   readonly created = new Set<number>()
+  /** The times that have run, and whose records are gone. A backfill leaves them out. */
+  private readonly removedRuns = new Set<number>()
   /** Cancelled runs that keep their slots until their handlers have stopped. */
   stopping: ModelRun[] = []
   /** Whether workers run the tasks. A node, in contrast, stops a cancelled attempt at once. */
@@ -150,6 +152,15 @@ export class ScheduleModel {
     return fate !== undefined && !fate.startsWith('SKIPPED')
   }
 
+  /** Whether a backfill with `force` would run this time. */
+  private isMissed(nominalMs: number): boolean {
+    if (this.removedRuns.has(nominalMs)) return false
+    if (this.buffer.some((run) => run.nominalMs === nominalMs)) return false
+    const run = this.ends.get(nominalMs)?.run
+    const wasGivenUp = this.outcomes.get(nominalMs) === 'EXPIRED' || run?.isReplaced === true
+    return !this.hasRun(nominalMs) || (wasGivenUp && run?.wasAttempted !== true)
+  }
+
   private isKnown(nominalMs: number): boolean {
     return this.outcomes.has(nominalMs) || this.buffer.some((one) => one.nominalMs === nominalMs)
   }
@@ -185,8 +196,11 @@ export class ScheduleModel {
   }
 
   private applyOverlap(run: Waiting, overlap: OverlapPolicy): void {
-    const oldest = this.runs.find(({ isReplaced }) => !isReplaced)
-    switch (this.hasRoom ? 'ALLOW_ALL' : overlap) {
+    const replaceable = this.runs.filter(({ isReplaced }) => !isReplaced)
+    // An occurrence waits for backfilled runs instead of replacing one (SCHEDULE-40).
+    const oldest = replaceable.find(({ isBackfilled }) => !(run.isOwn && isBackfilled))
+    const waits = overlap === 'TERMINATE_OTHER' && oldest === undefined && replaceable.length > 0
+    switch (this.hasRoom ? 'ALLOW_ALL' : waits ? 'CANCEL_OTHER' : overlap) {
       case 'ALLOW_ALL':
         this.start(run)
         return
@@ -237,11 +251,9 @@ export class ScheduleModel {
     overlap: OverlapPolicy,
   ): { readonly times: number[]; readonly waits: boolean } {
     const times: number[] = []
-    for (const nominalMs of this.timesBetween(fromMs - 1, untilMs - 1)) {
-      if (this.buffer.some((run) => run.nominalMs === nominalMs)) continue
-      const run = this.ends.get(nominalMs)?.run
-      const wasGivenUp = this.outcomes.get(nominalMs) === 'EXPIRED' || run?.isReplaced === true
-      if (this.hasRun(nominalMs) && (!wasGivenUp || run?.wasAttempted === true)) continue
+    // The backfill chooses its times first, so it does not repeat a run that it replaces itself.
+    const missed = this.timesBetween(fromMs - 1, untilMs - 1).filter((ms) => this.isMissed(ms))
+    for (const nominalMs of missed) {
       const isFull = !this.hasRoom && this.waiting('BACKFILL').length >= this.policy.bufferMax
       if (overlap === 'BUFFER_ALL' && isFull) return { times, waits: true }
       this.applyOverlap({ nominalMs, isOwn: false, kind: 'BACKFILL' }, overlap)
@@ -273,6 +285,7 @@ export class ScheduleModel {
   /** Deletes the record of an ended run, and with it any lease that the run itself still holds. */
   forget(nominalMs: number): void {
     const run = this.ends.get(nominalMs)?.run
+    if (!this.isMissed(nominalMs)) this.removedRuns.add(nominalMs)
     this.ends.delete(nominalMs)
     this.outcomes.delete(nominalMs)
     if (run?.isLeased === true) this.noteStopped(run)

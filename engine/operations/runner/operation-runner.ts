@@ -179,7 +179,10 @@ export class OperationRunner {
       const isDue = startedMs + waitMs - checkpoint.writtenAtMs >= operationLimits.recordIntervalMs
       if (hasEnded(record.operation) || this.waitsForDisk(record))
         return await checkpoint.write(record)
-      if (isDue && record !== saved) {
+      // What a count has found is saved before the first change. Otherwise the next runner would
+      // count again, and leave the changes so far out of its totals and its maximum.
+      const hasFindings = record.phase !== saved.phase && record.request !== saved.request
+      if ((isDue || hasFindings) && record !== saved) {
         await checkpoint.write(record)
         saved = record
       }
@@ -237,7 +240,8 @@ export class OperationRunner {
     }
     const { operationId } = record.operation
     const options = { operationId, onlyCounts, limit, timeoutMs, hasWaited, begun, begin }
-    const page = await step(request, cursor, options)
+    const succeededCount = Number(record.operation.succeededCount)
+    const page = await step(request, cursor, { ...options, succeededCount })
     const { waitsForRoom = false } = page
     // A wait must neither fill the metadata log nor look like progress.
     if (waitsForRoom && hasWaited && page.cursor === cursor) return { record, waitsForRoom }

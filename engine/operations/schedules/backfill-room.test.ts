@@ -2,97 +2,10 @@
 // backfill drops its own runs, costs the schedule a regular occurrence, or never ends.
 
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
-import type { OperationMessage } from '#engine/catalog/operation-record'
-import { toDuration } from '#engine/kernel/wire-time'
+import { test } from 'node:test'
 import { reorderAfterBackfilledRun } from '#engine/machine/schedules/backfill-room'
-import { until } from '#engine/testing/solo-raft-group'
-import { latestLevel, lifeOf, limits } from '#machine'
-import { runId, startAtLevel } from '#engine/api/testing/run-actions'
-import {
-  at,
-  createTestSchedule,
-  minuteMs,
-  occurrences,
-} from '#engine/api/testing/schedule-requests'
-
-const scheduleId = 's'
-
-/** The schedule runs every minute and buffers two runs. Runs are numbered by their minute. */
-async function setUp(t: TestContext, level: number = latestLevel, more: object = {}) {
-  const started = await startAtLevel(t, level)
-  const { startMs } = started
-  let { fixture } = started
-  await createTestSchedule(fixture, {
-    overlapPolicy: 'OVERLAP_POLICY_BUFFER_ALL',
-    bufferLimit: 2,
-    taskTemplate: { target: { worker: {} }, attemptTimeout: toDuration(3_600_000) },
-    ...more,
-  })
-  const readLife = () =>
-    lifeOf(fixture.shard.replica.machine.readSchedule('default/s') ?? assert.fail('no schedule'))
-  const toMinute = (nominalMs: number): number => (nominalMs - startMs) / minuteMs
-  const runUntil = (holds: () => boolean): Promise<void> =>
-    until(() => {
-      fixture.operate()
-      return holds()
-    })
-  const listBuffer = (): string =>
-    readLife()
-      .buffer.map(({ nominalMs }) => toMinute(nominalMs))
-      .join(' ')
-  return {
-    readLife,
-    listBuffer,
-    call: <Answer>(method: string, request: object) => fixture.ask<Answer>(method, request),
-    restart: async () => void (fixture = await fixture.restart({ flush: false })),
-    awaitBuffer: (expected: string) => runUntil(() => listBuffer() === expected),
-    pass: async (minutes: number): Promise<void> => {
-      for (let minute = 0; minute < minutes; minute += 1) await fixture.pass(minuteMs)
-    },
-    /** Completes so many runs, one after the other, and returns their minutes. */
-    complete: async (count: number): Promise<string> => {
-      const minutes: number[] = []
-      while (minutes.length < count) {
-        await runUntil(() => readLife().runs.length > 0)
-        const [nominalMs = 0] = readLife().runs
-        await fixture.run(runId(nominalMs), 'SUCCEEDED')
-        minutes.push(toMinute(nominalMs))
-      }
-      return minutes.join(' ')
-    },
-    listSkipped: async (): Promise<string[]> =>
-      (await occurrences(fixture, startMs)).filter((line) => line.includes('SKIPPED')),
-    /** Starts a backfill of the minutes from `from` to `last`, and returns its id. */
-    backfill: async (from: number, last: number, options: object = {}): Promise<string> => {
-      const { operation } = await fixture.schedules<{ operation: OperationMessage }>(
-        'BackfillSchedule',
-        {
-          scheduleId,
-          startTime: at(startMs + from * minuteMs),
-          endTime: at(startMs + last * minuteMs + 1),
-          maxPerSecond: 1_000,
-          ...options,
-        },
-      )
-      return operation.operationId
-    },
-    /** Lets the time between two checkpoints pass, until the operation has saved that it waits. */
-    awaitSavedWait: async (id: string): Promise<void> => {
-      await fixture.pass(1_000)
-      await runUntil(() => fixture.operation(id)?.detail.includes('it waits') === true)
-    },
-    remove: (minute: number) =>
-      fixture.ask('TaskService/DeleteTask', { taskId: runId(startMs + minute * minuteMs) }),
-    /** Returns the final state, and the counts of succeeded, unchanged and failed runs. */
-    awaitEnd: async (id: string): Promise<string> => {
-      await runUntil(() => Boolean(fixture.operation(id)?.endTime))
-      const { state, succeededCount, unchangedCount, failedCount } =
-        fixture.operation(id) ?? assert.fail('no operation')
-      return [state.slice(16), succeededCount, unchangedCount, failedCount].join(' ')
-    },
-  }
-}
+import { latestLevel, limits } from '#machine'
+import { scheduleId, setUp } from './testing/backfill-fixture.ts'
 
 for (const newestFirst of [false, true]) {
   test(`a backfill waits for room and drops no run, newest first: ${newestFirst} (SCHEDULE-23)`, async (t) => {
@@ -213,3 +126,39 @@ test('a backfill with large overrides waits for bytes too (SCHEDULE-23)', async 
   await complete(3)
   assert.equal(await awaitEnd(id), 'SUCCEEDED 7 0 0')
 })
+
+for (const overlap of ['SKIP', 'BUFFER_ONE', 'CANCEL_OTHER', 'TERMINATE_OTHER']) {
+  test(`by default a backfill loses no run to the policy ${overlap} (SCHEDULE-40)`, async (t) => {
+    const more = { overlapPolicy: `OVERLAP_POLICY_${overlap}`, bufferLimit: 0 }
+    const { backfill, awaitEnd, pass, complete, listSkipped } = await setUp(t, latestLevel, more)
+    assert.equal(await awaitEnd(await backfill(-3, -1)), 'SUCCEEDED 3 0 0')
+    await pass(1)
+    assert.equal(await complete(4), overlap.endsWith('OTHER') ? '-3 1 -2 -1' : '-3 -2 -1 1')
+    assert.deepEqual(await listSkipped(), [])
+  })
+}
+
+test('below level 17, an occurrence replaces a backfilled run', async (t) => {
+  const more = { overlapPolicy: 'OVERLAP_POLICY_TERMINATE_OTHER', bufferLimit: 0 }
+  const { backfill, awaitEnd, pass, complete } = await setUp(t, 16, more)
+  await awaitEnd(await backfill(-2, -1))
+  await pass(1)
+  assert.equal(await complete(2), '1 -1')
+})
+
+for (const [level, dueMinute] of [
+  [16, 0],
+  [17, 3],
+] as const) {
+  test(`at level ${level}, a buffered run's start deadline counts from minute ${dueMinute} (SCHEDULE-40)`, async (t) => {
+    const taskTemplate = { target: { worker: {} }, startDeadline: { seconds: 600 } }
+    const { backfill, awaitEnd, pass, complete, readDueMinute } = await setUp(t, level, {
+      taskTemplate,
+      bufferLimit: 10,
+    })
+    await awaitEnd(await backfill(-2, -1))
+    await pass(3)
+    await complete(1)
+    assert.equal(readDueMinute(-1), dueMinute)
+  })
+}

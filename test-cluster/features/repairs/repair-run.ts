@@ -198,9 +198,6 @@ export class RepairRun {
       )
       ledger.allowRepeat(asked.map(workOf))
     }
-    // The manual warns that a backfill repeats an occurrence whose record has been removed.
-    if (action.intent === 'trigger')
-      ledger.allowRepeat(created.filter((work) => this.#removed.has(work)))
     const cancelled = listCancelled(step)
     if (operation && operation.kind !== 'OPERATION_KIND_DELETE_SCHEDULES' && cancelled.length > 0)
       cancels.set(

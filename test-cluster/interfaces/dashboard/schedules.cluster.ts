@@ -247,7 +247,7 @@ async function runs({ page, client }: DashboardFixture): Promise<void> {
   await press(page, 'Backfill …')
   await dialogOf(page).getByLabel('From').fill('2024-03-01 01:00')
   await dialogOf(page).getByLabel('Until').fill('2024-03-01 05:30')
-  await page.getByText('3 times in this period.').waitFor()
+  await page.getByText(/^3 times would run\./).waitFor()
   await assertAccessible(page)
   await press(page, 'Backfill')
   await eventually('the backfill', async () => {

@@ -263,9 +263,11 @@ export class OccurrenceChecker {
     const reason = record.origin?.run?.skipReason
     if (reason === 'SCHEDULE_ENDED') return deletion !== undefined
     if (reason === 'BUFFER_FULL') return overlap === 'BUFFER_ONE'
-    // Under SKIP, an occurrence that waits for backfilled runs gives way to the next (SCHEDULE-20).
+    // An occurrence that waits for backfilled runs gives way to the next (SCHEDULE-20, SCHEDULE-40).
     const isSkippedSince = record.createdAtMs - epochMs >= backfillMs - this.sim.slackMs
-    const mayHaveWaited = overlap === 'CANCEL_OTHER' || (overlap === 'SKIP' && isSkippedSince)
+    const mayHaveWaited =
+      overlap === 'CANCEL_OTHER' ||
+      ((overlap === 'SKIP' || overlap === 'TERMINATE_OTHER') && isSkippedSince)
     return reason === 'OVERLAP' && mayHaveWaited
   }
 

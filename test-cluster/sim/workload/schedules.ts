@@ -217,6 +217,8 @@ export class Schedules {
         endTime: timestamp(run.untilMs),
         overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
         maxPerSecond: 100,
+        // An update may have given the schedule times that it did not have then.
+        force: true,
       },
       { isFirm: true },
     )

@@ -107,6 +107,12 @@ const backfillFields: readonly Field[] = [
     choices: listEnumLabels(overlap),
   },
   { name: 'rate', label: 'Runs a second', api: 'maxPerSecond', hint: '10' },
+  {
+    name: 'force',
+    label: 'Also run times without a record',
+    type: 'checkbox',
+    help: 'They may have run before, so this can repeat work.',
+  },
 ]
 
 function backfillRequest(values: Values, timeZone: string | undefined) {
@@ -115,6 +121,7 @@ function backfillRequest(values: Values, timeZone: string | undefined) {
     endTime: parseScheduleTime(values['until'] ?? '', until, timeZone),
     overlapPolicy: enumName(overlap, values['overlap'] ?? ''),
     maxPerSecond: values['rate']?.trim() || 0,
+    force: values['force'] === 'true' || undefined,
   }
 }
 
@@ -126,14 +133,14 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
     title: `Backfill schedule ${schedule.scheduleId}`,
     button: 'Backfill',
     intro:
-      'Runs the times of a period in the past. Those that have run do not run again. ' +
+      'Runs the missed times of a period in the past. Those that have run do not run again. ' +
       `Times are in ${zoneName()}. A date alone is the start of that day in the schedule's zone.`,
     fields: backfillFields,
-    // Default to buffering, because the usual overlap policy would skip all runs but the first.
+    // This is the API's default, which skips none of the runs.
     initial: {
       from: editableTime(nowMs - 86_400_000),
       until: editableTime(nowMs - 60_000),
-      overlap: 'buffer-all',
+      overlap: schedule.overlapPolicy === 'OVERLAP_POLICY_ALLOW_ALL' ? 'allow-all' : 'buffer-all',
     },
     preview: (values: Values) => h(BackfillCount, { at, values, timeZone }),
     send: async (values: Values, requestId: string): Promise<string> => {
@@ -142,13 +149,14 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
       return 'Backfill started. Its progress is under Operations.'
     },
     command: (values: Values): string => {
-      const { startTime, endTime } = backfillRequest(values, timeZone)
+      const { startTime, endTime, force } = backfillRequest(values, timeZone)
       const { overlap, rate } = values
       return buildScheduleCommand('backfill', schedule, {
         from: startTime,
         until: endTime,
         overlap,
         rate,
+        force,
       })
     },
   }
@@ -165,7 +173,10 @@ function BackfillCount(props: {
     try {
       const request = { ...backfillRequest(values, props.timeZone), dryRun: true }
       const { operation } = await post<'BackfillScheduleResponse'>(props.at, request)
-      return `${plural(operation?.totalCount, 'time')} in this period.`
+      if (operation?.error) return operation.error.message
+      if (!operation?.endTime) return 'The period has too many times to count them here.'
+      const notes = (operation.notes ?? []).map(({ count, message }) => ` ${count} ${message}.`)
+      return `${plural(operation.totalCount, 'time')} would run.${notes.join('')}`
     } catch (error) {
       return Object.values(assignErrorsToFields(error, backfillFields)).join('\n')
     }

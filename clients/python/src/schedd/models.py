@@ -1579,8 +1579,7 @@ class Operation:
     """How many resources the operation covers, as far as is known."""
     succeeded_count: int = 0
     """How many resources were changed or, in a dry run, would be. A redrive counts the tasks that
-    it queued again, whether or not they then succeed. If the node that ran a backfill died, the
-    runs of its last half second may count as unchanged."""
+    it queued again, whether or not they then succeed."""
     failed_count: int = 0
     """How many resources could not be changed."""
     unchanged_count: int = 0

@@ -9,7 +9,7 @@ from typing import Unpack
 from schedd._sync.batches import Batches
 from schedd._sync.calls import Calls, new_request_id, view
 from schedd._batch import build_schedule_items
-from schedd._errors import SchedulerError
+from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
 from schedd._inputs import (
     build_update_mask,
@@ -22,7 +22,16 @@ from schedd._inputs import (
 from schedd._results import CreatedSchedule, ScheduleBatchResult
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode, encode_fields
-from schedd.models import Explanation, MatchingTime, Schedule, ScheduleFilter, Task, TaskState
+from schedd.models import (
+    Explanation,
+    MatchingTime,
+    Operation,
+    OverlapPolicy,
+    Schedule,
+    ScheduleFilter,
+    Task,
+    TaskState,
+)
 
 
 class Schedules:
@@ -170,6 +179,42 @@ class Schedules:
         return decode(
             Task, (self._post_action(schedule_id, "trigger", body, request_id)).get("task")
         )
+
+    def backfill(
+        self,
+        schedule_id: str,
+        *,
+        from_: datetime,
+        until: datetime,
+        force: bool = False,
+        dry_run: bool = False,
+        overlap_policy: OverlapPolicy | None = None,
+        newest_first: bool = False,
+        max_affected: int | None = None,
+        per_second: float | None = None,
+        request_id: str | None = None,
+        **overrides: Unpack[Overrides],
+    ) -> Operation:
+        """Runs the missed occurrences from `from_` up to `until`, and none that has run.
+
+        If it cannot tell whether a time has run, the call or its operation fails with
+        `BACKFILL_REFUSED` before anything runs. With `force`, such times run too.
+        """
+        if max_affected == 0:
+            raise invalid_argument("max_affected", "is 0: give 1 or more")
+        body = {
+            "startTime": encode(datetime, from_, "from_"),
+            "endTime": encode(datetime, until, "until"),
+            "force": force or None,
+            "dryRun": dry_run,
+            "overlapPolicy": encode(OverlapPolicy, overlap_policy, "overlap_policy"),
+            "newestFirst": newest_first,
+            "maxAffected": max_affected,
+            "maxPerSecond": per_second,
+            "overrides": encode_overrides(overrides),
+        }
+        answer = self._post_action(schedule_id, "backfill", body, request_id)
+        return decode(Operation, answer.get("operation"))
 
     def occurrences(
         self,
