@@ -78,8 +78,9 @@ test('every id that a job is handed makes an ordinary task with a prefix or a su
 
 async function listRuns(client: SchedulerClient, scheduleId: string): Promise<string[]> {
   const runs: string[] = []
-  for await (const { taskId, state } of client.schedules.occurrences(scheduleId, { pageSize: 1 })) {
-    runs.push(`${taskId.replace(/.*T(\d\d)0000\.000Z/, '$1')} ${state}`)
+  for await (const one of client.schedules.occurrences(scheduleId, { pageSize: 1 })) {
+    const hour = one.taskId.replace(/.*T(\d\d)0000\.000Z/, '$1')
+    runs.push(`${hour} ${one.state}${one.remembered ? ' removed' : ''}`)
   }
   return runs
 }
@@ -95,7 +96,11 @@ test("tasks that are named after runs are neither listed nor removed with their 
   await clock.advance('1m')
   await client.schedules.create({ ...hourly, scheduleId: 's', retentionMaxCount: 2 })
   await clock.advance('210m')
-  assert.deepEqual(await listRuns(client, 's'), ['03 COMPLETED', '02 COMPLETED'])
+  assert.deepEqual(await listRuns(client, 's'), [
+    '03 COMPLETED',
+    '02 COMPLETED',
+    '01 COMPLETED removed',
+  ])
   for (const taskId of named) assert.equal((await client.getTask(taskId)).state, 'COMPLETED')
 })
 

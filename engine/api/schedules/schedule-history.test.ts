@@ -157,6 +157,20 @@ test("times that are no longer the schedule's are explained by their outcomes", 
   await assert.rejects(explainTask('s@20271399T000000.000Z'), { code: 'TASK_NOT_FOUND' })
 })
 
+test('SCHEDULE-9: a repeat that was skipped does not hide the success of its time', async (t) => {
+  const { fixture, run, days, why, passUntil, timeOf } = await startDaily(t)
+  await run(0, 'SUCCEEDED')
+  await passUntil(timeOf(1))
+  const repeat = { scheduleId, nominalTime: at(timeOf(0)) }
+  const { task } = await fixture.schedules<MessageOutputs['TriggerScheduleResponse']>(
+    'TriggerSchedule',
+    repeat,
+  )
+  assert.equal(task?.state, 'TASK_STATE_SKIPPED')
+  assert.deepEqual(await days(), ['1: READY', '0: COMPLETED'])
+  assert.match(await why(timeOf(0)), /^RAN .* completed/)
+})
+
 test('EXPLAIN-1: a shard without outcomes, and the upgrade, deny no run', async (t) => {
   const { fixture, why, whyOn, list, timeOf, idAt, explainTask } = await playWeek(t, 16)
   // A pause that began later is no reason for an earlier time.
