@@ -1,69 +1,153 @@
-// Subscription billing with dunning: a trial, a charge every month, three more tries for a declined
-// card, and then suspension. docs/guides/billing.md explains it.
+// Subscription billing: a trial, a charge every month, dunning, pauses and changes of plan. schedd
+// decides when a month is due, and the shop's ledger knows whether it is paid.
+// docs/guides/billing.md explains it.
 
 import { z } from 'zod'
-import { application, job } from '#sdk'
+import { application, job, type Schedule, SchedulerError, Snooze } from '#sdk'
 
-/** The application's own code. */
+/** A row of the ledger. There is one for each customer and month. */
+export interface Invoice {
+  readonly id: string
+  readonly isPaid: boolean
+  readonly declineCount: number
+}
+
+/** The shop's database. Each call commits by itself, and is safe to repeat. */
+export interface Ledger {
+  /** Returns the invoice for the month that begins at `periodStart`, and creates it if need be. */
+  open(customer: string, periodStart: Date): Promise<Invoice>
+  markPaid(invoice: Invoice, cents: number): Promise<void>
+  /** Stores `invoice.declineCount + 1` as the invoice's count. */
+  markDeclined(invoice: Invoice, reason: string): Promise<void>
+}
+
+/** The payment provider. Its calls throw if it gives no answer, but not if it declines a card. */
+export interface Provider {
+  findPayment(invoice: Invoice): Promise<{ readonly cents: number } | undefined>
+  /** Gives the first answer again if `key` is repeated. */
+  charge(invoice: Invoice, cents: number, key: string): Promise<{ readonly decline?: string }>
+}
+
 export interface Shop {
-  /** Throws if the card is declined. A repeated `idempotencyKey` must not charge again. */
-  chargeCard(customer: string, cents: number, idempotencyKey: string): Promise<string>
+  readonly ledger: Ledger
+  readonly provider: Provider
   mail(customer: string, text: string): Promise<void>
-  suspend(customer: string, reason: string): Promise<void>
 }
 
 export interface Subscription {
   readonly customer: string
   readonly cents: number
-  /** The day of the month on which to charge, from 1 to 31. */
-  readonly day: number
   readonly timeZone: string
-  /** Nothing is charged before this. */
+  /** The time of the first charge. Without a trial, it is the time of the order. */
   readonly trialEnd: Date
 }
 
 const reminderLeadMs = 3 * 86_400_000
 
-export function billing(shop: Shop) {
+export function billing({ ledger, provider, mail }: Shop) {
+  // Each wait counts from the last decline, so the card is tried again on days 1, 3 and 7.
+  const dunningWaits = ['1d', '2d', '4d']
+
   const charge = job('charge', {
     input: z.object({ customer: z.string(), cents: z.int().positive() }),
     queue: 'billing',
-    retry: { after: ['1d', '3d', '14d'] },
-    async run({ customer, cents }, { idempotencyKey, log }) {
-      const invoice = await shop.chargeCard(customer, cents, idempotencyKey)
-      log.info('charged', { invoice })
-      return { invoice }
-    },
-    async onFailure(input, failure) {
-      // A charge that was skipped, as in a paused schedule, has no input and suspends nobody.
-      if (failure.state === 'FAILED') await shop.suspend(input.customer, failure.message)
+    retry: { minBackoff: '1m', maxBackoff: '1h', maxAge: '3d' },
+    async run({ customer, cents }, { task }): Promise<void> {
+      const { nominalTime, createTime } = task
+      if (!nominalTime || !createTime) throw new Error('only a schedule may start a charge')
+      const invoice = await ledger.open(customer, nominalTime)
+      if (invoice.isPaid) return
+      // An earlier attempt may have taken the money, and then crashed or lost the answer.
+      const payment = await provider.findPayment(invoice)
+      if (payment) return await ledger.markPaid(invoice, payment.cents)
+
+      const schedule = await findSchedule(customer)
+      // The customer has left. If the schedule is newer than this run, they have since come back.
+      if (!schedule?.createTime || schedule.createTime > createTime) return
+      if (schedule.state === 'PAUSED') throw new Snooze('1d')
+
+      const key = `${invoice.id}/${invoice.declineCount}`
+      const { decline } = await provider.charge(invoice, cents, key)
+      if (decline === undefined) return await ledger.markPaid(invoice, cents)
+      await ledger.markDeclined(invoice, decline)
+      const wait = dunningWaits[invoice.declineCount]
+      if (wait === undefined) await pause(customer, `suspended: ${decline}`)
+      throw new Snooze(wait ?? '1d')
     },
   })
 
   const remind = job('remind', {
     input: z.object({ customer: z.string(), trialEnd: z.date() }),
     run: ({ customer, trialEnd }) =>
-      shop.mail(customer, `Your trial ends on ${trialEnd.toISOString().slice(0, 10)}.`),
+      mail(customer, `Your trial ends on ${trialEnd.toISOString().slice(0, 10)}.`),
   })
 
-  /**
-   * Starts a subscription. The ids are derived from the customer, so subscribing again, even after
-   * cancelling, leaves exactly one schedule and one reminder.
-   */
-  async function subscribe({ customer, cents, day, timeZone, trialEnd }: Subscription) {
-    const monthly = { day, at: '09:00', shortMonths: 'last-day' } as const
-    const when = { monthly, timeZone, startTime: trialEnd }
-    await charge.schedule(`charge-${customer}`, when, { customer, cents })
-    const at = trialEnd.getTime() - reminderLeadMs
-    const id = `trial-${customer}`
+  const app = application({ name: 'billing', jobs: [charge, remind] })
+
+  async function findSchedule(customer: string): Promise<Schedule | undefined> {
+    return await app.client.schedules.get(`charge-${customer}`).catch((error: unknown) => {
+      if (error instanceof SchedulerError && error.code === 'SCHEDULE_NOT_FOUND') return undefined
+      throw error
+    })
+  }
+
+  async function subscribe({ customer, cents, timeZone, trialEnd }: Subscription): Promise<void> {
+    const id = `charge-${customer}`
+    const startTime = toWholeSecond(trialEnd)
+    const monthly = {
+      rrule: 'FREQ=MONTHLY',
+      shortMonths: 'last-day',
+      overlap: 'allow-all',
+    } as const
+    await charge.schedule(id, { ...monthly, timeZone, startTime }, { customer, cents })
+    const { lastNominalTime, nextTimes } = await app.client.schedules.get(id)
+    if (lastNominalTime) return
+    if (Number(nextTimes[0]) === Number(startTime)) return await remindOfTrial(customer, startTime)
+    // A schedule does not run the times before its creation, so start the first month here.
+    await app.client.schedules.trigger(id, { nominalTime: startTime, requestId: 'first-month' })
+  }
+
+  async function remindOfTrial(customer: string, trialEnd: Date): Promise<void> {
+    const [id, at] = [`trial-${customer}`, trialEnd.getTime() - reminderLeadMs]
     await remind.enqueue({ customer, trialEnd }, { id, at, ifExists: 'replace' })
   }
 
-  /** Cancels the charges, including one that is being retried, and the reminder. Safe to repeat. */
-  async function churn(customer: string) {
-    await charge.unschedule(`charge-${customer}`, { cancelRuns: true })
+  async function extendTrial(customer: string, trialEnd: Date): Promise<void> {
+    const id = `charge-${customer}`
+    const startTime = toWholeSecond(trialEnd)
+    const before = await app.client.schedules.get(id)
+    if (before.lastNominalTime || before.runCount > 0) throw new Error('the trial is over')
+    if (Number(startTime) < Number(before.startTime)) throw new Error('that is a shorter trial')
+    await charge.updateSchedule(id, { startTime })
+    await remindOfTrial(customer, startTime)
+  }
+
+  async function changePlan(customer: string, cents: number): Promise<void> {
+    await charge.updateSchedule(`charge-${customer}`, { input: { customer, cents } })
+  }
+
+  async function pause(customer: string, reason: string): Promise<void> {
+    await charge.pauseSchedule(`charge-${customer}`, { reason })
+  }
+
+  async function resume(customer: string): Promise<void> {
+    const id = `charge-${customer}`
+    await charge.resumeSchedule(id)
+    const { value: present } = await app.client.schedules.occurrences(id).next()
+    if (present?.state !== 'SKIPPED') return
+    const from = present.nominalTime
+    await app.client.schedules.backfill(id, { from, until: from.getTime() + 1 })
+  }
+
+  async function churn(customer: string): Promise<void> {
+    await charge.unschedule(`charge-${customer}`)
     await remind.handle(`trial-${customer}`).cancel()
   }
 
-  return { app: application({ name: 'billing', jobs: [charge, remind] }), subscribe, churn }
+  return { app, subscribe, extendTrial, changePlan, pause, resume, churn }
+}
+
+/** A rule's times are whole seconds, so a start within a second would come after its first time. */
+function toWholeSecond(time: Date): Date {
+  return new Date(Math.ceil(time.getTime() / 1000) * 1000)
 }

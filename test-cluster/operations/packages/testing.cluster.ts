@@ -55,15 +55,15 @@ async function main() {
   const schedd = await testCluster({ startTime: '2030-01-10T00:00:00Z', attemptWait: '1h' })
   const note = async (what) => console.log(schedd.clock.now().toISOString().slice(5, 10), what)
   const { app, subscribe } = billing({
-    async chargeCard() { throw new Error('no funds') },
+    ledger: { open: async () => ({ id: 'a', isPaid: false, declineCount: 0 }) },
+    provider: { async findPayment() { throw new Error('the provider is down') } },
     mail: () => note('reminded'),
-    suspend: (customer, reason) => note(reason),
   })
   await schedd.work(app, { onHandlerError() {} })
   const trialEnd = new Date('2030-02-04T00:00:00Z')
-  await subscribe({ customer: 'ada', cents: 900, day: 31, timeZone: 'UTC', trialEnd })
-  await schedd.clock.advanceTo('2030-03-20T00:00:00Z')
-  const february = app.jobs.charge.handle('charge-ada@20300228T090000.000Z')
+  await subscribe({ customer: 'ada', cents: 900, timeZone: 'UTC', trialEnd })
+  await schedd.clock.advanceTo('2030-02-08T00:00:00Z')
+  const february = app.jobs.charge.handle('charge-ada@20300204T000000.000Z')
   const error = await february.result().catch((e) => e)
   console.log(error instanceof JobFailed, error.endReason)
   await schedd.close()
@@ -139,7 +139,7 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
       }
       application.write('bill.cjs', formatImports(needs, 'cjs') + billingProgram)
       const output = await application.run(['node', 'bill.cjs'], loadBuild('cjs'))
-      assert.equal(output, '02-01 reminded\n03-18 no funds\ntrue MAX_ATTEMPTS\n')
+      assert.equal(output, '02-01 reminded\ntrue MAX_AGE\n')
     },
   )
 })
