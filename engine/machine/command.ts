@@ -454,6 +454,11 @@ export type StepItem =
       readonly reason: SkipReason
       /** True if the occurrences add to the schedule's count of missed occurrences. */
       readonly isMissed: boolean
+      /**
+       * For a range, this is the schedule's spec reduced to what determines its times. The whole spec
+       * has headers and metadata, which the range's outcome must not keep for a year.
+       */
+      readonly times?: Uint8Array | undefined
     }
 
 /** The leader's decisions to run or skip each of a schedule's occurrences up to `settledMs`. */

@@ -1,6 +1,7 @@
 // Compares the real state machine and the leader's planning of schedules with a naive model, on
 // virtual time. A failure means that an occurrence is lost, duplicated, run against its policy or
-// skipped without a record, or that the result depends on step sizes or restarts.
+// skipped without a record, that a schedule misremembers a removed run, or that the result
+// depends on step sizes, restarts or failovers.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -15,10 +16,16 @@ import { anyDefinition } from '#engine/testing/solo-shard'
 import {
   type AttemptResult,
   type Command,
+  type CommandBatch,
+  describeOutcome,
+  hasEnded,
+  type OccurrenceOutcome,
   latestLevel,
   lifeOf,
+  limits,
   occurrenceKey,
   type OverlapPolicy,
+  type RememberedOutcomes,
   type SchedulePolicy,
   type ScheduleRecord,
   skipReasons,
@@ -81,7 +88,12 @@ function timesEvery(everyMs: number): ScheduleTimes {
     },
     's',
   )
-  return { evaluator, jitterMs: () => 0, stored: undefined as never }
+  return {
+    evaluator,
+    jitterMs: () => 0,
+    stored: undefined as never,
+    encodeTimes: () => specOf(everyMs),
+  }
 }
 
 function specOf(everyMs: number): Uint8Array {
@@ -93,9 +105,10 @@ function specOf(everyMs: number): Uint8Array {
 class World {
   readonly prng: Prng
   readonly shell: ModelShell
+  readonly log: CommandBatch[] = []
+  readonly retentionMs: number
   model: ScheduleModel
   nowMs = startMs
-  index = 0
   everyMs: number
 
   constructor(caseSeed: number) {
@@ -105,6 +118,7 @@ class World {
       cleanRecordsMax: 8,
     })
     this.everyMs = this.prng.pick([1_000, 7_000, 60_000])
+    this.retentionMs = [10 ** 12, 5_000, 300_000][caseSeed % 3] as number
     const policy = randomPolicy(this.prng)
     this.model = new ScheduleModel(policy, this.everyMs, this.nowMs)
     this.apply({ type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 10 ** 13 })
@@ -118,9 +132,13 @@ class World {
     return schedule
   }
 
+  get remembered(): RememberedOutcomes {
+    return this.shell.machine.readRememberedOutcomes(key) ?? assert.fail('outcomes are kept')
+  }
+
   apply(...commands: Command[]): ReturnType<ModelShell['apply']> {
-    this.index += 1
-    const outcomes = this.shell.apply(this.index, { atMs: this.nowMs, commands })
+    const batch = { atMs: this.nowMs, commands }
+    const outcomes = this.shell.apply(this.log.push(batch), batch)
     if (this.prng.range(0, 3) === 0) this.shell.disturb()
     return outcomes
   }
@@ -137,7 +155,7 @@ class World {
       template: {
         ...anyDefinition,
         fireAtMs: 0,
-        retentionMs: 10 ** 12,
+        retentionMs: this.retentionMs,
         attemptTimeoutMs: 10 ** 11,
       },
       skippedSpec: Buffer.from('less'),
@@ -189,14 +207,20 @@ class World {
     assert.fail('the leader comes to an end')
   }
 
+  /** Continues on a replica that may have flushed less, and so has to replay the log's end. */
   restart(): void {
-    this.shell.flushAll()
+    const stateHash = { ...this.shell.machine.stateHash }
+    if (this.prng.range(0, 2) === 0) this.shell.flushAll()
     this.shell.restart()
     this.shell.machine.beginLoad(this.nowMs + 10 ** 9)
     this.shell.machine.addLoaded(
       this.shell.records.dueRows(0, this.nowMs + 10 ** 9).filter((row) => row.dueMs >= 0),
     )
     this.shell.machine.endLoad()
+    for (const batch of this.log.slice(this.shell.machine.appliedIndex)) {
+      this.shell.apply(this.shell.machine.appliedIndex + 1, batch)
+    }
+    assert.deepEqual(this.shell.machine.stateHash, stateHash)
   }
 
   tasks(): TaskRecord[] {
@@ -207,7 +231,7 @@ class World {
 
 function act(world: World): string {
   const { prng, model } = world
-  switch (prng.range(0, 11)) {
+  switch (prng.range(0, 12)) {
     case 0: {
       const untilMs = prng.pick([0, world.nowMs + 50_000])
       const change = { key, expectedVersion: 0, reason: 'r', by: 'x', requestHash: 0 }
@@ -240,6 +264,8 @@ function act(world: World): string {
     case 6:
     case 7:
       return end(world)
+    case 8:
+      return remove(world)
     default: {
       const ms = prng.pick([1, 900, 5_000, 30_000, 61_000, 400_000, 8_000_000])
       world.nowMs += ms
@@ -266,6 +292,19 @@ function trigger(world: World): string {
   })
   model.offer(nominalMs, overlap, false)
   return `trigger ${nominalMs} ${overlap}`
+}
+
+/** Deletes an ended record, so that outcomes are not written in the order of their times. */
+function remove(world: World): string {
+  // A manual run could take the time of a record that was removed within the same second.
+  const isOld = ({ origin }: TaskRecord): boolean => (origin?.nominalMs ?? 0) < world.nowMs - 1_000
+  const ended = world.tasks().filter((task) => hasEnded(task) && isOld(task))
+  if (ended.length === 0) return 'nothing'
+  const task = world.prng.pick(ended)
+  const request = { expectedVersion: 0, requestHash: 0, force: false, memoryMs: 0 }
+  world.apply({ type: 'DeleteTask', key: task.key, ...request })
+  if (world.prng.range(0, 2) === 0) world.restart()
+  return `delete ${task.key}`
 }
 
 /** A run is granted, or comes to its end. */
@@ -317,8 +356,12 @@ function compare(world: World): void {
   assert.equal(life.isExhausted, model.isExhausted)
   assert.equal(life.failuresInRow, model.failuresInRow)
   assert.equal(life.counts.missed, model.missed, 'missed')
+  const { outcomes, forgottenUntilMs } = world.remembered
+  const isFull = outcomes.length === limits.outcomesKeptMax
+  assert.ok(isFull || (outcomes.length < limits.outcomesKeptMax && forgottenUntilMs === 0))
   const fates = fatesOf(world)
-  assert.deepEqual([...fates].sort(byTime), [...model.outcomes].sort(byTime))
+  const known = [...model.outcomes].filter(([ms]) => ms >= forgottenUntilMs || fates.has(ms))
+  assert.deepEqual([...fates].sort(byTime), known.sort(byTime))
   const skipped = [...model.outcomes.values()].filter((fate) => fate.startsWith('SKIPPED'))
   for (const [at, reason] of skipReasons.entries()) {
     const count = skipped.filter((fate) => fate.endsWith(` ${reason}`)).length
@@ -330,38 +373,38 @@ function byTime(a: readonly [number, string], b: readonly [number, string]): num
   return a[0] - b[0]
 }
 
+/** Lists what the records and the remembered outcomes say. No time may have both (OUTCOME-3). */
 function fatesOf(world: World): Map<number, string> {
   const fates = new Map<number, string>()
   const tell = (nominalMs: number, fate: string): void => {
     assert.ok(!fates.has(nominalMs), `SCHEDULE-1: ${nominalMs} is told once`)
     fates.set(nominalMs, fate)
   }
-  for (const { origin, state } of world.tasks()) {
-    const run = origin?.run
-    assert.ok(origin !== undefined && run !== undefined)
-    if (state !== 'SKIPPED') {
-      const isOver = state === 'COMPLETED' || state === 'FAILED' || state === 'CANCELLED'
-      tell(origin.nominalMs, isOver ? state : 'RUNS')
+  const ended: OccurrenceOutcome[] = [...world.remembered.outcomes]
+  for (const task of world.tasks()) {
+    if (hasEnded(task)) ended.push(describeOutcome(task))
+    else tell(task.origin?.nominalMs ?? 0, 'RUNS')
+  }
+  for (const { nominalMs, state, skipReason, attemptCount, range } of ended) {
+    if (state !== 'CANCELLED') assert.equal(attemptCount, state === 'SKIPPED' ? 0 : 1)
+    const fate = state === 'SKIPPED' ? `SKIPPED ${skipReason}` : state
+    if (range === undefined) {
+      tell(nominalMs, fate)
       continue
     }
-    const fate = `SKIPPED ${run.skipReason}`
-    if (run.times === undefined) tell(origin.nominalMs, fate)
-    else {
-      const { evaluator } = timesOf({ ...world.schedule, spec: run.times })
-      const times: number[] = []
-      for (let timeMs = run.firstMissedMs - 1; times.length <= run.missedCount;) {
-        timeMs = evaluator.next(timeMs) ?? assert.fail('a range has its times')
-        times.push(timeMs)
-      }
-      assert.equal(times.at(-1), origin.nominalMs, 'a range names its last')
-      // A manual run at one of the range's times has its own record.
-      for (const timeMs of times) tell(timeMs, fate)
+    const spec = range.times ?? assert.fail('a range has its spec')
+    const { evaluator } = timesOf({ ...world.schedule, spec })
+    let timeMs = range.firstMs - 1
+    for (let left = range.count; left > 0; left -= 1) {
+      timeMs = evaluator.next(timeMs) ?? assert.fail('a range has its times')
+      tell(timeMs, fate)
     }
+    assert.equal(timeMs, nominalMs, 'a range names its last')
   }
   return fates
 }
 
-test(`schedules agree with the model, whatever the steps, restarts and leaders (SCHEDULE-1–SCHEDULE-7)`, () => {
+test(`schedules agree with the model, whatever the steps, restarts and leaders (SCHEDULE-1–SCHEDULE-7, OUTCOME-1)`, () => {
   for (let at = 0; at < cases; at += 1) {
     const told: string[] = []
     const world = new World(firstSeed * 1_000 + at)

@@ -456,7 +456,8 @@ class StepPlanner {
     const { reason, isMissed, first, lastMs, count } = series
     if (count > first.length) {
       const firstMs = first[0] as number
-      this.items.push({ type: 'skip', firstMs, lastMs, count, reason, isMissed })
+      const times = this.times.encodeTimes()
+      this.items.push({ type: 'skip', firstMs, lastMs, count, reason, isMissed, times })
       return
     }
     for (const timeMs of first) {

@@ -16,6 +16,7 @@ import {
 } from '#engine/schedule/index'
 import {
   decodeSchedule,
+  encodeTimes,
   toPlainSpec,
   splitSchedule,
   type StoredSchedule,
@@ -76,6 +77,8 @@ export interface ScheduleTimes {
   readonly generation?: number | undefined
   /** Returns the delay between an occurrence's nominal time and its due time. */
   jitterMs(nominalMs: number): number
+  /** Encodes a spec from which a range of skipped occurrences can be listed later. */
+  encodeTimes(): Uint8Array
 }
 
 /** An evaluator, and the schedule that it was compiled for. */
@@ -169,6 +172,10 @@ class LazyTimes implements ScheduleTimes {
   get stored(): StoredSchedule {
     return (this.decoded ??= decodeSchedule(this.spec))
   }
+
+  encodeTimes(): Uint8Array {
+    return encodeTimes(this.stored)
+  }
 }
 
 /** Compiles a schedule without the cache. `key` seeds the cron field `H` and stable jitter. */
@@ -187,6 +194,7 @@ export function compileScheduleTimes(
     evaluator: compileSpec(toPlainSpec(spec, stored, calendarOf), key),
     generation: spec.calendars.length > 0 ? calendars.generation : undefined,
     jitterMs: createJitter(key, stored.jitter, sources),
+    encodeTimes: () => encodeTimes(stored),
   }
 }
 

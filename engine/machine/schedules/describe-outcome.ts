@@ -19,7 +19,7 @@ export function wasPassedOver({ state, endReason, attemptCount, extra }: TaskRec
   return attemptCount === 0 && !extra?.snoozeCount && !extra?.family?.lastChild
 }
 
-/** Describes an ended run, a skipped range, or a completed copy of a run. */
+/** Describes an ended run, a skipped range, or an ended copy of a run. */
 export function describeOutcome(task: TaskRecord): OccurrenceOutcome {
   const { state, endReason, endedAtMs, attemptCount, origin, extra } = task
   const { nominalMs = 0, run } = origin ?? {}
@@ -38,8 +38,8 @@ export function describeOutcome(task: TaskRecord): OccurrenceOutcome {
     ...(missedCount > 0 && { missedCount }),
     ...(run?.listedTimes && { listedTimes: run.listedTimes }),
   }
-  const isSettledByCopy = state !== 'COMPLETED' && extra?.lineage?.settledBy !== undefined
-  if (run === undefined || isSettledByCopy) {
+  const isCopy = run === undefined && extra?.lineage !== undefined
+  if (state === 'COMPLETED' ? isCopy : extra?.lineage?.settledBy !== undefined) {
     return { ...ended, state: 'COMPLETED', endReason: 'SUCCEEDED', isRerun: true, ...covered }
   }
   const error = describeError(task)

@@ -39,6 +39,7 @@ import {
   updateJitteredRuns,
   withdrawJitteredRuns,
 } from './jittered-runs.ts'
+import { findDoneItems } from './early-runs.ts'
 import { appendPauseSpan } from './past-pauses.ts'
 import { forgetOutcomes } from './remembered-outcomes.ts'
 import { hasReplacedPayload, planRunUpdate } from './run-updates.ts'
@@ -118,6 +119,7 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
   if (step.hasNewZoneRules === true && lifeOf(schedule).startedTimes !== undefined) {
     updateScheduleLife(state, schedule, { startedTimes: undefined })
   }
+  const done = findDoneItems(state, schedule, step)
   for (const item of step.items) {
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs
@@ -125,6 +127,7 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
     if (item.type === 'run' && lifeOf(schedule).policy.retriesUntilNextRun === true) {
       noteFollowingRun(state, schedule, step, step.items.indexOf(item))
     }
+    if (done?.has(item) === true) continue
     if (item.type === 'skip') skip(state, schedule, item)
     else offerItem(state, schedule, item)
     // The earlier run cannot start, so the pause is the cause of any overlap or full buffer.
@@ -203,13 +206,14 @@ function computeLifeAfterStep(
 ): Partial<ScheduleLife> {
   const { settledMs, nextNominalMs, awaitsEnd, backlog } = step
   const pauses = life.pauses.filter(({ untilMs }) => untilMs > settledMs)
-  if (life.isExhausted) return { settledMs, pauses, backlog: undefined }
+  const early = (life.lastEarlyRunMs ?? Infinity) <= settledMs && { lastEarlyRunMs: undefined }
+  if (life.isExhausted) return { settledMs, pauses, backlog: undefined, ...early }
   // The next time may depend on the end of a run. If no run is left whose end could wake the
   // schedule, the leader must evaluate it now.
   const isIdle = awaitsEnd && life.runningCount === 0 && life.buffer.length === 0
   const lookAtMs = isIdle ? Math.max(presentClockMs(state), 1) : step.lookAtMs
   const isExhausted = nextNominalMs === 0 && !awaitsEnd && lookAtMs === 0
-  return { settledMs, awaitsEnd, lookAtMs, backlog, pauses, isExhausted }
+  return { settledMs, awaitsEnd, lookAtMs, backlog, pauses, isExhausted, ...early }
 }
 
 // ------------------------------------------------------------------------------------- definitions

@@ -24,6 +24,7 @@ import {
 } from './backfill-room.ts'
 import { buildInheritedFields } from './buffered-runs.ts'
 import { wasPassedOver } from './describe-outcome.ts'
+import { noteIfEarly } from './early-runs.ts'
 import { insertCallback } from '../tasks/callbacks.ts'
 import type { RunAnswer, StepItem } from '../command.ts'
 import { awaitsSlot } from '../records/family-records.ts'
@@ -303,6 +304,7 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
       ...(own === 1 ? { missedCount: 0, firstMissedMs: 0 } : {}),
       ...(hasJitter(run) && listIfJittered(state, life, run)),
       ...listStartedTimes(life, run),
+      ...noteIfEarly(state, life, run),
       lastTaskMs: nominalMs,
       endedAtMs: 0,
     }
@@ -382,7 +384,7 @@ export function skip(
   if (state.tasks.read(key) !== undefined) return
   const life = lifeOf(schedule)
   const range = { missedCount: count - 1, firstMissedMs: count === 1 ? 0 : firstMs }
-  const times = count === 1 ? {} : { times: schedule.spec }
+  const times = count === 1 ? {} : { times: skipped.times ?? schedule.spec }
   const pauseReason = reason === 'PAUSED' ? findPauseReason(state, life, lastMs) : undefined
   const why = { skipReason: reason, ...(pauseReason !== undefined && { pauseReason }) }
   insertSkipped(state, {

@@ -10,6 +10,7 @@ import {
   occurrenceKey,
   parseOccurrenceKey,
 } from '../schedules/occurrence-name.ts'
+import { meetsEarlyRuns } from '../schedules/early-runs.ts'
 import { outcomeListKeys, visitRemembering } from '../schedules/remembered-outcomes.ts'
 import type { State } from '../state.ts'
 import { buildRequestKey } from '../tasks/idempotency.ts'
@@ -109,7 +110,7 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
       return visitSchedule(records, command.key, command.step)
     case 'TriggerSchedule':
       for (const run of command.runs) records.readTask(occurrenceKey(command.key, run.nominalMs))
-      if (command.source === 'BACKFILL') visitOutcomes(records, command.key)
+      if (command.source === 'BACKFILL') visitRemembering(records, command.key)
       return visitSchedule(records, command.key)
     case 'RemoveSchedule':
       visitOutcomes(records, command.key)
@@ -185,7 +186,9 @@ function visitOutcomes(records: RecordReader, scheduleKey: string): void {
 }
 
 function visitSchedule(records: RecordReader, key: string, step?: ScheduleStep): void {
-  const unfinished = records.readSchedule(key)?.life?.runs ?? []
+  const schedule = records.readSchedule(key)
+  if (schedule && step && meetsEarlyRuns(schedule, step)) visitOutcomes(records, key)
+  const unfinished = schedule?.life?.runs ?? []
   for (const nominalMs of unfinished) records.readTask(occurrenceKey(key, nominalMs))
   for (const item of step?.items ?? []) {
     records.readTask(occurrenceKey(key, item.type === 'run' ? item.nominalMs : item.lastMs))

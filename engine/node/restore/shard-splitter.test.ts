@@ -8,6 +8,8 @@ import type { RaftGroupId } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { timerOfSchedule } from '#engine/machine/tasks/task-rules'
 import { findHome } from '#engine/dispatch/coordinator/coordination'
+import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
+import { decodeOutcomeList } from '#engine/shard/codec/outcome-codec'
 import * as codec from '#engine/shard/codec/record-codec'
 import { updatePayloadBytes } from '#engine/shard/payload-bytes'
 import { encodeChanges } from '#engine/shard/state-rows'
@@ -17,6 +19,9 @@ import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import {
   type Command,
   idOf,
+  latestLevel,
+  limits,
+  occurrenceKey,
   type RecordChange,
   TaskCounts,
   timerOfReservation,
@@ -55,7 +60,39 @@ async function fillShard(store: StateStore, seed: number, format: codec.StateFor
   const buckets = [{ scope: 'default/slow', fullAtMs: driven.clock.wallMs() + 1e9 }]
   await run([...burst, { type: 'StoreBuckets', buckets }])
   for (let step = 0; step < 15; step += 1) await run(nextCommands(prng, driven))
+  await run([{ type: 'RaiseLevel', level: latestLevel }])
+  for (const id of ['x', 'y', 'z']) await run(leaveOutcomes(`default/${id}`))
   await driven.replica.stop()
+}
+
+/** Creates a schedule, and runs and deletes enough tasks to fill both its lists of outcomes. */
+function leaveOutcomes(key: string): Command[] {
+  const write = { expectedVersion: 0, requestHash: 0 }
+  const runs = Array.from({ length: 2 * limits.recentOutcomesMin }, (_, at) => {
+    return { nominalMs: at + 1, fireAtMs: 1 }
+  })
+  const { spec } = anyDefinition
+  return [
+    createPlainSchedule({ key, spec, template: anyDefinition, nextNominalMs: 0, requestHash: 0 }),
+    {
+      type: 'TriggerSchedule',
+      key,
+      ...write,
+      source: 'MANUAL',
+      runs,
+      isExact: true,
+      overlap: undefined,
+    },
+    ...runs.map(({ nominalMs }): Command => {
+      return {
+        type: 'DeleteTask',
+        key: occurrenceKey(key, nominalMs),
+        ...write,
+        force: true,
+        memoryMs: 0,
+      }
+    }),
+  ]
 }
 
 function toChanges({ key, value }: Row): RecordChange[] {
@@ -64,6 +101,7 @@ function toChanges({ key, value }: Row): RecordChange[] {
     [{ type, key: record.key, record, putDue: timerOf(record) }] as unknown as RecordChange[]
   if (type === 'task') return build(codec.decodeTask(value), timerOfTask)
   if (type === 'schedule') return build(codec.decodeSchedule(value), timerOfSchedule)
+  if (type === 'outcomes') return build(decodeOutcomeList(value), () => undefined)
   return type === 'reservation' ? build(codec.decodeReservation(value), timerOfReservation) : []
 }
 
@@ -120,6 +158,6 @@ test('each new shard has the rows of its records, and a node keeps only its own'
       assert.deepEqual({ seed, wrong }, { seed, wrong: [] })
     }
   }
-  const all = 'dead due events index lease meta page reservation schedule task'
+  const all = 'dead due events index lease meta outcomes page reservation schedule task'
   assert.deepEqual(kinds, new Set(all.split(' ')))
 })

@@ -53,6 +53,8 @@ import {
 } from './schedule-spec.ts'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
 import { blamedStep, savedStep, sentSignal, storedSteps } from '../testing/golden-steps.ts'
+import { outcomeList, outcomeOrigins, withOutcomeFields } from '../testing/golden-outcomes.ts'
+import { decodeOutcomeList, encodeOutcomeList } from './outcome-codec.ts'
 
 const bytesOf = (text: string): Uint8Array => Buffer.from(text)
 
@@ -363,6 +365,7 @@ const held: ReservationRecord = {
 const cut: ReservationRecord = { ...held, attempt: 3 }
 const schedule = buildPlainSchedule(definition)
 const lived = withFullLife(schedule)
+const early = withOutcomeFields(lived)
 const repaired = withRepairs(lived)
 const zoned = withZoneOffsets(lived)
 const spec = {
@@ -442,6 +445,14 @@ const firstCases: readonly Case[] = [
   },
   { name: 'schedule.zoned', bytes: encodeSchedule(zoned), value: zoned, read: decodeSchedule },
   ofTask('run.moved', { ...task, origin: movedOrigin }),
+  { name: 'schedule.early', bytes: encodeSchedule(early), value: early, read: decodeSchedule },
+  ...outcomeOrigins.map(([name, origin]) => ofTask(`run.${name}`, { ...task, ...plain, origin })),
+  {
+    name: 'outcomes',
+    bytes: encodeOutcomeList(outcomeList),
+    value: outcomeList,
+    read: decodeOutcomeList,
+  },
   ...metas.map(([name, value]) => ({ name, bytes: encodeMeta(value), value, read: decodeMeta })),
   { name: 'taskSpec', bytes: encodeSpec(spec), value: spec, read: decodeTaskSpec },
   {

@@ -190,7 +190,7 @@ export const zoneOffsets: Optional<readonly ZoneOffsets[]> = optional(
   { since: 17, isDroppable: true },
 )
 
-export const life = recordLayout<ScheduleLife>(35, {
+export const life = recordLayout<ScheduleLife>(36, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -228,6 +228,7 @@ export const life = recordLayout<ScheduleLife>(35, {
   delayedRuns: optional(listOf(number), { since: 15 }),
   zoneOffsets,
   lastPause: optional(recordLayout(2, { fromMs: number, untilMs: number }), { since: 17 }),
+  lastEarlyRunMs: optional(number, { since: 17 }),
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
@@ -245,6 +246,7 @@ const skipItem = layout<Item<'skip'>>({
   count: number,
   reason: skipReason,
   isMissed: flag,
+  times: optional(bytes, { since: 17, isDroppable: true }),
 })
 
 /** The type of an item is not stored. Only a skip has a number as its fifth field. */

@@ -40,6 +40,12 @@ export function encodeSchedule(stored: StoredSchedule): Uint8Array {
   return packr.pack([formatVersion, ...fields, ...(localDays ? [1] : [])])
 }
 
+/** Encodes a schedule without its template, policies and labels. It still has the same times. */
+export function encodeTimes(stored: StoredSchedule): Uint8Array {
+  const message = codec.decode(codec.encode({ spec: stored.message.spec }))
+  return encodeSchedule({ ...stored, message })
+}
+
 export function decodeSchedule(bytes: Uint8Array): StoredSchedule {
   const fields = packr.unpack(bytes) as [number, ...unknown[]]
   if (fields[0] === 1) return decodeLegacySchedule(fields as OldFields)

@@ -25,9 +25,11 @@ const meta: StoredMeta = {
 const counts = [{ namespace: 'default', queue: 'mail', counts: [1, 2, 3, 4, 5, 6, 7, 8, 9] }]
 const counted = { ...meta, shard: { ...meta.shard, counts } }
 const made = { ...counted, shard: { ...counted.shard, creationsUntilMs: 1_800_000_600_000 } }
+const outcomesSince = { number: 90, atMs: 1_800_000_000_001 }
 
 export const metas: readonly (readonly [name: string, meta: StoredMeta])[] = [
   ['meta', meta],
   ['metaCounted', counted],
   ['metaMade', made],
+  ['metaOutcomes', { ...made, shard: { ...made.shard, level: 17, outcomesSince } }],
 ]

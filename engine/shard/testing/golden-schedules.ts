@@ -72,6 +72,15 @@ const step: ScheduleStep = {
 const listedTimes = [at + 86_400_000, at + 172_800_000]
 const movedRun = { nominalMs: at, fireAtMs: at, source: 'SCHEDULE', listedTimes } as const
 const zoneOffsets = [{ settledOffsetMs: -18_000_000, nextOffsetMs: 3_600_000 }]
+const skippedRange = {
+  type: 'skip',
+  firstMs: at - 50,
+  lastMs: at,
+  count: 40,
+  reason: 'PAUSED',
+  isMissed: false,
+  times: toBytes('times'),
+} as const
 const lastStep: ScheduleStep = {
   ...step,
   items: [],
@@ -144,6 +153,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
       { type: 'StepSchedule', key, step: lastStep },
       { type: 'StepSchedule', key, step: { ...step, items: [{ type: 'run', ...movedRun }] } },
       { type: 'StepSchedule', key, step: { ...lastStep, zoneOffsets } },
+      { type: 'StepSchedule', key, step: { ...step, items: [skippedRange] } },
     ],
     DefineSchedule: [
       { ...defined, pause: { reason: 'not yet', by: 'key/1' } },

@@ -175,6 +175,7 @@ export function arbitraryLife(
     recoveredCount: maybe(natural),
     moveMsMax: maybe(natural),
     startedTimes: maybe(list(natural)),
+    lastEarlyRunMs: maybe(natural),
     delayedRuns: maybe(list(natural)),
     lastPause: maybe(complete({ fromMs: natural, untilMs: natural })),
     zoneOffsets,
@@ -197,6 +198,7 @@ const item: fc.Arbitrary<StepItem> = fc.oneof(
     count: natural,
     reason: skipReason,
     isMissed: flag,
+    times: maybe(bytes),
   }),
 )
 

@@ -79,7 +79,7 @@ export const machineTimeMutants: readonly Mutant[] = [
     id: 'pause-forgotten-on-resume',
     rule: 'SCHEDULE-5',
     file: 'engine/machine/schedules/schedule-commands.ts',
-    find: 'pauses: catchUp ? life.pauses : appendPauseSpan(life.pauses, span)',
+    find: 'pauses: catchUp ? life.pauses : appendPauseSpan(state, life, atMs)',
     replace: 'pauses: life.pauses',
     effect: 'a resumption runs everything that was to be passed over',
   },
