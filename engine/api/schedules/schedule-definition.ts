@@ -22,7 +22,7 @@ import { scheduleWarnings } from './schedule-warnings.ts'
  * The first scheduled time of a definition. `nextNominalMs` is 0 if there is none, or if it depends
  * on when the current run ends (`awaitsEnd`).
  */
-interface FirstTime {
+export interface FirstTime {
   readonly nextNominalMs: number
   readonly awaitsEnd: boolean
   readonly zoneOffsets?: readonly ZoneOffsets[] | undefined

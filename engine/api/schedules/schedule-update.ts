@@ -163,7 +163,7 @@ async function tryUpdate(
     hasSameTimes: isSameSpec,
     nowMs,
   })
-  const { settledMs, lastOccurrence, keptNextMs, timeline } = continuation
+  const { settledMs, lastOccurrence, kept, timeline } = continuation
   const warnings = [
     ...collectWarnings(key, checked, subject.nowMs),
     ...warnOfCalendars(context, read.namespace, checked.times),
@@ -184,14 +184,6 @@ async function tryUpdate(
     isRunning: runningCount + buffer.length + (step?.items.length ?? 0) > 0,
     lastEndMs,
   }
-  const kept =
-    keptNextMs === undefined
-      ? undefined
-      : {
-          nextNominalMs: keptNextMs,
-          awaitsEnd: false,
-          zoneOffsets: timeline.keepOffsets(settledMs),
-        }
   const first = open ?? (completes ? never : (kept ?? findFirstTime(timeline, settledMs, runs)))
   // An ended schedule can still be updated, but a changed spec must have a time in the future.
   if (first === undefined && !isSameSpec) throw neverRunsError()

@@ -23,6 +23,7 @@ import {
   type ScheduleStep,
 } from '#machine'
 import type { Warning } from '../request/warnings.ts'
+import type { FirstTime } from './schedule-definition.ts'
 import type { CheckedSchedule } from './schedule-input.ts'
 
 export interface TimeChange {
@@ -41,7 +42,7 @@ export interface Continuation {
   readonly settledMs: number
   readonly lastOccurrence?: LastOccurrence | undefined
   /** If set, the schedule keeps this next time regardless of the new definition. */
-  readonly keptNextMs?: number
+  readonly kept?: FirstTime
   /** The times of the new definition. */
   readonly timeline: Timeline
   readonly warnings: readonly Warning[]
@@ -70,7 +71,8 @@ export function planContinuation(change: TimeChange): Continuation {
       : continueInLocalTime(change, last, plannedMs)
   const foundMs = timeline.next(settledMs)
   const plain = { settledMs, lastOccurrence, timeline, warnings: [] }
-  const kept = { ...plain, keptNextMs: storedMs }
+  const zoneOffsets = timeline.keepOffsets(settledMs)
+  const kept = { ...plain, kept: { nextNominalMs: storedMs, awaitsEnd: false, zoneOffsets } }
   // A calendar may just have closed the planned day, and only a step can then save that run.
   const canKeep = hasSameTimes && storedMs > change.nowMs
   if (canKeep && after.movesEarlier) return kept

@@ -163,7 +163,7 @@ function listExpected({ mode, closedDays }: World, timing: Timing, zone: string)
   for (let day = 0; day < dayCount; day += 1) {
     if (mode === 'EXCLUDE' && closedDays.has(day)) continue
     let runDay = day
-    while (mode !== '' && closedDays.has(runDay)) runDay += mode === 'NEXT_DAY' ? 1 : -1
+    if (mode !== '') while (closedDays.has(runDay)) runDay += mode === 'NEXT_DAY' ? 1 : -1
     for (const localMs of timing.listLocal(firstDayMs + day * dayMs, zone)) {
       times.add(toInstant(localMs + (runDay - day) * dayMs, zone))
     }

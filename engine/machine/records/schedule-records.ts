@@ -254,7 +254,7 @@ export interface ScheduleLife {
    */
   readonly zoneOffsets?: readonly ZoneOffsets[] | undefined
   /** The last pause that has ended, with or without catch-up (CALLBACK-4). */
-  readonly lastPause?: TimeSpan | undefined
+  readonly lastPause?: Omit<PauseSpan, 'reason'> | undefined
   /** The latest time after `settledMs` that a backfill or a trigger has run (OUTCOME-5). */
   readonly lastEarlyRunMs?: number | undefined
 }

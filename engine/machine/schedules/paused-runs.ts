@@ -8,7 +8,7 @@
 
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { isOwn, type ScheduleLife, type TimeSpan } from '../records/schedule-records.ts'
+import { isOwn, type PauseSpan, type ScheduleLife } from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
 import { scheduleOf } from './run-slots.ts'
 
@@ -47,6 +47,6 @@ export function isLostToPause(state: State, task: TaskRecord): boolean {
   return covers(pause, fireAtMs) || covers(pause, fireAtMs + startDeadlineMs)
 }
 
-function covers({ fromMs, untilMs }: TimeSpan, timeMs: number): boolean {
+function covers({ fromMs, untilMs }: PauseSpan, timeMs: number): boolean {
   return timeMs >= fromMs && timeMs < untilMs
 }

@@ -19,6 +19,7 @@ import {
   type TaskDefinition,
   type TaskOrigin,
   type WithdrawnTask,
+  type ZoneOffsets,
 } from '#machine'
 import { signal } from './random-signals.ts'
 import {
@@ -95,7 +96,9 @@ const pinnedDays = maybe(
 )
 
 const offsetMs = fc.integer({ min: -86_400_000, max: 86_400_000 })
-const zoneOffsets = maybe(list(complete({ settledOffsetMs: offsetMs, nextOffsetMs: offsetMs })))
+const zoneOffsets = maybe(
+  list(complete<ZoneOffsets>({ settledOffsetMs: offsetMs, nextOffsetMs: offsetMs })),
+)
 
 export function arbitraryLife(
   definition: fc.Arbitrary<TaskDefinition>,
