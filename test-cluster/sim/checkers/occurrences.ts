@@ -210,6 +210,8 @@ export class OccurrenceChecker {
       case 'PAUSED':
         return paused !== 'no'
       case 'OVERLAP':
+        // Only the newest occurrence waits for backfilled runs (SCHEDULE-40).
+        if (overlap === 'TERMINATE_OTHER') return story.backfills.length > 0
         return overlap === 'SKIP' || overlap === 'CANCEL_OTHER'
       case 'BUFFER_FULL':
         return overlap === 'BUFFER_ONE'
