@@ -11,6 +11,9 @@ const knownBreaks: Readonly<Record<Language, readonly RegExp[]>> = {
   typescript: [
     // It had no effect in a schedule's template, and is now refused there.
     /^TemplateInput\.jitter is gone/,
+    // `Implementation` takes one member out of `Required<Job>`. That mapped type lacks the private
+    // members of `Job`, so the comparison mistakes it for an object that programs build.
+    /^Implementation\.(update|pause|resume)Schedule is new/,
   ],
   python: [
     // This field follows the dozens that it inherits, so it moves whenever its base gains one. A
