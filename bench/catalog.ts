@@ -1,6 +1,7 @@
 // Lists the scenarios that `npm run bench` can run.
 
 import { agedMidnight } from './aged/midnight.ts'
+import { agedOutcomes } from './aged/outcomes.ts'
 import { agedBacklog, agedCampaign, agedStart } from './aged/restarts.ts'
 import { agedSplit } from './aged/split.ts'
 import { sceneScenarios } from './everyday/scenes.ts'
@@ -35,6 +36,7 @@ export const scenarios: readonly Scenario[] = [
   agedBacklog,
   agedCampaign,
   agedSplit,
+  agedOutcomes,
 ]
 
 /** The scenarios that can also run on other schedulers, for comparison. */

@@ -43,7 +43,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const { client, cluster, sink } = lab
   const before = (await client.countTasks({})).count
   const producers = new Producers(lab.newClient({ deadlineMs: patienceMs }), lab.hookUrl)
-  const figures = await cutOver(lab)
+  const { figures } = await cutOver(lab, newShardCount)
   const ids = await producers.stop()
   const after = (await client.countTasks({})).count
   for (const id of ids) await client.getTask(id)
@@ -63,7 +63,11 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   return { ...result, exactness, faults }
 }
 
-async function cutOver(lab: Lab): Promise<Figure[]> {
+/** Restores the cluster onto more shards, from a backup that it leaves in the folder `location`. */
+export async function cutOver(
+  lab: Lab,
+  shards: number,
+): Promise<{ figures: Figure[]; location: string }> {
   const { cluster } = lab
   const figures: Figure[] = []
   const time = async <T>(name: string, act: () => Promise<T>): Promise<T> => {
@@ -72,7 +76,7 @@ async function cutOver(lab: Lab): Promise<Figure[]> {
     figures.push({ name, value: performance.now() - beganMs, unit: 'ms' })
     return result
   }
-  const location = join(cluster.directory, 'backups')
+  const location = join(cluster.directory, `backups-${shards}`)
   mkdirSync(location)
   const first = cluster.process(1)
   await runSchedctl(lab, first, 'cluster pause --refuse-writes')
@@ -84,7 +88,7 @@ async function cutOver(lab: Lab): Promise<Figure[]> {
   const memoryBytes: number[] = []
   const restore = async (node: NodeProcess): Promise<void> => {
     const config = JSON.parse(readFileSync(node.configPath, 'utf8')) as { cluster: object }
-    config.cluster = { ...config.cluster, name: 'bench2', shards: newShardCount }
+    config.cluster = { ...config.cluster, name: `bench-${shards}`, shards }
     writeFileSync(node.configPath, JSON.stringify(config))
     rmSync(join(node.directory, 'data'), { recursive: true })
     const paths = ['-c', node.configPath, '-d', location]
@@ -101,7 +105,7 @@ async function cutOver(lab: Lab): Promise<Figure[]> {
     const value = Math.max(...memoryBytes.slice((quarter - 1) * size, quarter * size)) / 2 ** 20
     figures.push({ name: `memory of a restore, quarter ${quarter}`, value, unit: 'MiB' })
   }
-  return figures
+  return { figures, location }
 }
 
 /** Runs schedctl in a node's folder, where it gets that node's shifted clock. */
