@@ -38,14 +38,11 @@ export async function followOperation(
   const name = `operation/${operationId}`
   // An operation counts its matches before it changes anything. Even without --wait, wait for that
   // count, so that the user learns if `--max` refuses the operation.
-  while (
-    (max !== undefined || awaitsCount) &&
-    !wait &&
-    !isOver(operation) &&
-    !hasBegun(operation)
-  ) {
-    const polled = await call('WaitOperation', { operationId, timeout })
-    operation = polled.operation as Operation__Output
+  if ((max !== undefined || awaitsCount) && !wait) {
+    while (!isOver(operation) && !hasBegun(operation)) {
+      const polled = await call('WaitOperation', { operationId, timeout })
+      operation = polled.operation as Operation__Output
+    }
   }
   if (!isOver(operation)) {
     const summary = `${name} started: ${detail}; follow it with "op wait"`

@@ -62,7 +62,7 @@ export function warnOfSkippedPause(
   if (count === 0) return []
   const message =
     `has changed, so the occurrences of the pause so far (${count}) are skipped, also by a ` +
-    'resume with catch-up; a backfill runs that range by the new times'
+    'resume with catch-up; a backfill with force runs that range by the new times'
   return [{ code: 'PAUSE_SKIPPED', field: 'schedule.spec', message }]
 }
 

@@ -151,7 +151,7 @@ function findObstacle(task: TaskRecord, root: TaskRecord | undefined): string | 
     return `it is the copy of a schedule's run; use "schedctl task rerun ${runId}"`
   }
   if (origin !== undefined) {
-    return `it is a run of schedule ${idOf(origin.scheduleKey)}; use "schedctl schedule backfill"`
+    return `it is a run of schedule ${idOf(origin.scheduleKey)}; use "schedctl schedule trigger --nominal-time"`
   }
   if (extra?.cause !== undefined) return 'it is a callback, which only its task can create'
   if (state === 'EXPIRED') return 'it has expired since'
