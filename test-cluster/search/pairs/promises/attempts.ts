@@ -198,8 +198,10 @@ export const attemptPromises: readonly ManualPromise[] = [
         const told = events.filter((event) => Object.values(eventOf).includes(event)).join()
         // No callback reports what a pause has caused. testkit/paused-runs.test.ts checks which
         // other skips and expiries those are, so here a case with a pause allows both.
+        const isQueuePaused = h.c.event === 'queue pause' || h.c.deadLetters === 'STOP_DISPATCH'
         const hasPause =
-          h.c.subject !== 'tasks' && (h.c.event.includes('pause') || h.c.failures !== 'go on')
+          h.c.subject !== 'tasks' &&
+          (isQueuePaused || h.c.event.startsWith('pause') || h.c.failures !== 'go on')
         const mayBeSilent = hasPause && eventOf[run.state] === 'MISSED'
         const expected = run.reason === 'PAUSED' ? '' : eventOf[run.state]
         yield [
