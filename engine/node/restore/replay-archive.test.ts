@@ -19,7 +19,8 @@ import { backupMs, MemoryArchive } from '#engine/cluster/backup/testing/memory-a
 import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
 import { decodeMeta } from '#engine/shard/codec/record-codec'
 import { anyDefinition, temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
-import { buildBucketKey } from '#machine'
+import { createPlainSchedule, fireOccurrence } from '#engine/machine/testing/plain-schedule'
+import { buildBucketKey, type Command, latestLevel, occurrenceKey } from '#machine'
 import { keys, type StateStore } from '#storage'
 import { openOfflineRaftGroup } from './offline-raft-group.ts'
 import { replayArchive } from './replay-archive.ts'
@@ -37,13 +38,17 @@ function manifestAt(createdMs: number) {
   return { backupId, scheduleId, clusterName: 'c', shards: 1, version: 't', parts, ...times }
 }
 
-type Written = Omit<Run, 'group'> & { readonly prefix?: string }
+type Written = Omit<Run, 'group'> & {
+  readonly prefix?: string
+  /** Further commands for each of the run's entries. */
+  readonly more?: readonly Command[]
+}
 
 /** One segment for each run. Entry n creates a task at second n, and spends an hourly token. */
 async function archiveOf(t: TestContext, runs: readonly Written[]) {
   const source = new DirectoryStore(temporaryDirectory(t))
   const paths: string[] = []
-  for (const [at, { prefix = 'n/', ...run }] of runs.entries()) {
+  for (const [at, { prefix = 'n/', more = [], ...run }] of runs.entries()) {
     const entries = Array.from({ length: run.last - run.after }, (_, i) => {
       const index = logIndex(run.after + i + 1)
       const task = { key: `${prefix}${index}`, definition: anyDefinition, requestHash: 0 }
@@ -51,6 +56,7 @@ async function archiveOf(t: TestContext, runs: readonly Written[]) {
       const payload = encodeBatch(index * 1_000, [
         commandToFields({ type: 'CreateTask', ...task }),
         commandToFields({ type: 'StoreBuckets', buckets }),
+        ...more.map(commandToFields),
       ])
       return { index, term: 1 as Term, kind: 'command', payload } as const
     })
@@ -94,6 +100,28 @@ test('tokens that were spent after the restored point stay spent (ARCHIVE-9)', a
   const bucket = restored.machine?.readReservation(buildBucketKey('n/q'))
   await restored.close()
   assert.equal(bucket?.untilMs, 9 * hourMs)
+})
+
+test('a replay brings back the outcomes of the runs that it removes (OUTCOME-3)', async (t) => {
+  const key = 'n/s'
+  const fields = { key, spec: anyDefinition.spec, template: anyDefinition, requestHash: 0 }
+  const run = { key: occurrenceKey(key, 500), expectedVersion: 0, requestHash: 0 }
+  const more: Command[] = [
+    { type: 'RaiseLevel', level: latestLevel },
+    createPlainSchedule({ ...fields, nextNominalMs: 500 }),
+    fireOccurrence({ key, expectedVersion: 1, nominalMs: 500, fireAtMs: 500, nextNominalMs: 0 }),
+    { type: 'DeleteTask', ...run, force: true, memoryMs: 0 },
+  ]
+  const { restore } = await archiveOf(t, [{ ...span(0, 1), more }])
+  const store = await temporaryStore(t)
+  await restore(undefined, store)
+  const restored = await openOfflineRaftGroup(store, shard)
+  const outcomes = restored.machine?.readRememberedOutcomes(key)?.outcomes
+  await restored.close()
+  assert.deepEqual(
+    outcomes?.map(({ nominalMs, state }) => [nominalMs, state]),
+    [[500, 'CANCELLED']],
+  )
 })
 
 test('a damaged segment is a gap, and nothing after it is restored (ARCHIVE-6)', async (t) => {
