@@ -3,7 +3,6 @@
 // and updates the record's timer and the indexes.
 
 import { assert, AssertionFailure } from '#base/assert'
-import { Slab } from '#base/slab'
 import { preserveAttemptFacts } from './attempts/attempt-facts.ts'
 import type { Outcome } from './command.ts'
 import { TaskCounts } from './records/counts.ts'
@@ -28,28 +27,22 @@ import type {
   RecordLoader,
   RecordReader,
   RevokedLease,
-  StoredSchedulePart,
-  StoredTaskPart,
 } from './machine.ts'
 import { measureChanged, measureCreated, type Measurement } from './effects/measurements.ts'
 import { type OrderState, registerOrder } from './ordering/ordering-rules.ts'
 import { Order } from './ordering/ordering-keys.ts'
-import { estimateScheduleBytes, estimateTaskBytes, reservationBytes } from './store/record-sizes.ts'
-import { createOutcomeLists, type OutcomeLists } from './store/outcome-lists.ts'
-import { Overlay } from './store/overlay.ts'
+import { createOverlays, type Overlays } from './store/create-overlays.ts'
 import type {
   AttemptRecord,
   CancelMark,
   Lease,
   Lineage,
-  ReservationRecord,
   SessionRecord,
   ShardMeta,
   TaskDefinition,
   TaskExtra,
   TaskRecord,
 } from './records/records.ts'
-import { cacheIfActive, cacheIfNear } from './store/cache-admission.ts'
 import type { ScheduleRecord } from './records/schedule-records.ts'
 import { SessionTable } from './attempts/session-table.ts'
 import { type TaskState, taskStates } from './records/states.ts'
@@ -63,7 +56,7 @@ export type Bounds = Record<
   number
 >
 
-export interface State extends OrderState {
+export interface State extends OrderState, Overlays {
   appliedIndex: number
   appliedTerm: number
   nextNumber: number
@@ -78,10 +71,6 @@ export interface State extends OrderState {
   outcomesSince: ShardMeta['outcomesSince']
   lostPeriod: ShardMeta['lostPeriod']
   readonly stateHash: StateHash
-  readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
-  readonly schedules: Overlay<ScheduleRecord, StoredSchedulePart, DueRow | undefined, 'schedule'>
-  readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>
-  readonly outcomeLists: OutcomeLists
   readonly counts: TaskCounts
   dueCounts: DueCounts
   readonly sessions: SessionTable
@@ -131,8 +120,6 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
   const sessions = new SessionTable()
   for (const session of meta.sessions) sessions.put({ ...session })
   const timers = new Timers(bounds.pruneFromTimers)
-  const slab = new Slab()
-  const { cleanBytesMax: bytesMax } = bounds
   return {
     appliedIndex: meta.appliedIndex,
     appliedTerm: meta.appliedTerm,
@@ -145,40 +132,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     outcomesSince: meta.outcomesSince,
     lostPeriod: meta.lostPeriod,
     stateHash: { high: meta.stateHashHigh, low: meta.stateHashLow },
-    tasks: new Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>(
-      {
-        type: 'task',
-        timerOf: tasks.timerOfTask,
-        partOf: tasks.pickIndexedFields,
-        bytesOf: estimateTaskBytes,
-        readStored: (key) => reader.readTask(key),
-        keep: (task) => cacheIfNear(task, { untilMs: timers.boundMs, slab }),
-      },
-      { recordsMax: bounds.cleanTasksMax, bytesMax },
-    ),
-    schedules: new Overlay<ScheduleRecord, StoredSchedulePart, DueRow | undefined, 'schedule'>(
-      {
-        type: 'schedule',
-        timerOf: tasks.timerOfSchedule,
-        partOf: ({ template, paused, nextNominalMs }) => ({ template, paused, nextNominalMs }),
-        bytesOf: estimateScheduleBytes,
-        readStored: (key) => reader.readSchedule(key),
-        keep: (schedule) => cacheIfActive(schedule, timers.boundMs),
-      },
-      { recordsMax: bounds.cleanRecordsMax, bytesMax },
-    ),
-    reservations: new Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>(
-      {
-        type: 'reservation',
-        timerOf: tasks.timerOfReservation,
-        partOf: () => undefined,
-        bytesOf: () => reservationBytes,
-        readStored: (key) => reader.readReservation(key),
-        keep: () => true,
-      },
-      { recordsMax: bounds.cleanRecordsMax, bytesMax },
-    ),
-    outcomeLists: createOutcomeLists(reader, { recordsMax: bounds.cleanRecordsMax, bytesMax }),
+    ...createOverlays(reader, bounds, timers),
     counts: new TaskCounts(meta.counts ?? []),
     dueCounts: new DueCounts(),
     sessions,

@@ -2,6 +2,7 @@
 
 import { measureEarlySignals } from '../records/early-signals.ts'
 import { logBytes } from '../attempts/attempt-output.ts'
+import type { OutcomeList } from '../records/outcome-records.ts'
 import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import type { BufferedRun, ScheduleRecord } from '../records/schedule-records.ts'
 import { collectedBytes } from '../tasks/task-rules.ts'
@@ -10,6 +11,8 @@ const recordBytes = 200
 export const reservationBytes = 100
 const bufferedRunBytes = 30
 const numberBytes = 9
+/** The heap of a decoded outcome. Its stored size is a fifth, but flushes have to bound memory. */
+const outcomeBytes = 120
 
 export function estimateScheduleBytes({ spec, template, life }: ScheduleRecord): number {
   const bytes = recordBytes + spec.length + estimateDefinitionBytes(template)
@@ -17,6 +20,10 @@ export function estimateScheduleBytes({ spec, template, life }: ScheduleRecord):
   const waiting = life.buffer.length * bufferedRunBytes + bufferedBytes(life.buffer)
   const timeCount = life.runs.length + (life.startedTimes?.length ?? 0)
   return bytes + life.skippedSpec.length + timeCount * numberBytes + waiting
+}
+
+export function estimateOutcomeBytes({ outcomes }: OutcomeList): number {
+  return recordBytes + outcomes.length * outcomeBytes
 }
 
 /** Sums what buffered runs hold of their own: specs that override the template, and signals. */

@@ -34,7 +34,7 @@ import {
   scheduleSpec,
 } from '../testing/golden-schedules.ts'
 import * as workers from '../testing/golden-workers.ts'
-import { commandToFields, decodeBatch, encodeBatch } from './command-codec.ts'
+import { decodeBatch } from './command-codec.ts'
 import { firstRetryPolicy } from './definition-codec.ts'
 import { encodeDueValue } from './due-codec.ts'
 import {
@@ -53,6 +53,7 @@ import {
 } from './schedule-spec.ts'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
 import { blamedStep, savedStep, sentSignal, storedSteps } from '../testing/golden-steps.ts'
+import { bytesOnly, type Case, ofCommand, ofTask } from '../testing/golden-cases.ts'
 import { outcomeList, outcomeOrigins, withOutcomeFields } from '../testing/golden-outcomes.ts'
 import { decodeOutcomeList, encodeOutcomeList } from './outcome-codec.ts'
 
@@ -375,36 +376,6 @@ const spec = {
   labels: { team: 'blue' },
   metadata: { note: 'n' },
 }
-interface Case {
-  readonly name: string
-  /**
-   * The bytes that the current version writes, or undefined for an old format that is only read.
-   */
-  readonly bytes: Uint8Array | undefined
-  readonly value: unknown
-  readonly read: (bytes: Uint8Array) => unknown
-}
-
-const ofCommand = (command: Command, i: number): Case => ({
-  name: `entry.${command.type}.${i + 1}`,
-  bytes: encodeBatch(1_800_000_000_001, [commandToFields(command)]),
-  value: { atMs: 1_800_000_000_001, commands: [command] },
-  read: decodeBatch,
-})
-const ofTask = (name: string, record: TaskRecord): Case => ({
-  name: `task.${name}`,
-  bytes: encodeTask(record),
-  value: record,
-  read: decodeTask,
-})
-/** Builds a case that compares only the bytes, because its decoder is not in this folder. */
-const bytesOnly = (name: string, bytes: Uint8Array): Case => ({
-  name,
-  bytes,
-  value: undefined,
-  read: () => undefined,
-})
-
 const plain = { lease: undefined, attempts: [], requests: [], origin: undefined }
 const firstCases: readonly Case[] = [
   ...Object.values(commands).flatMap((list) => list.map(ofCommand)),
