@@ -137,6 +137,7 @@ test('an update refuses what would clear a setting, and a zone is needed where i
   const ping = job('ping', { cron: '@yearly', timeZone: 'Asia/Tokyo', run() {} })
   await startWorking(t, [ping])
   await assert.rejects(ping.schedule('a', { every: '2d' }), /timeZone: .*'Asia\/Tokyo' or 'UTC'/)
+  await assert.rejects(ping.schedule('a', { every: '36h', endTime: '2099-01-01' }), /timeZone: /)
   await ping.schedule('a', { every: '36h' })
   await assert.rejects(ping.updateSchedule('a', { timeZone: '' }), /timeZone: is empty/)
   await assert.rejects(ping.updateSchedule('a', { cron: '@daily' } as never), /cron/)

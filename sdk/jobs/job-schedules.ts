@@ -1,6 +1,7 @@
 // Reads and writes the schedules that a program gives a job at run time. All jobs of a namespace
 // share the ids of schedules, so a schedule belongs to the job that is its tasks' handler.
 
+import { readDate } from '../../proto/index.ts'
 import { invalidArgument, SchedulerError } from '../base/errors.ts'
 import { withoutUnset } from '../base/wire-values.ts'
 import type { ScheduleInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
@@ -122,8 +123,9 @@ export function checkUninherited({ declaration, strictness }: ScheduledJob, when
 const dayMs = 86_400_000
 
 /** Only an interval that is not a whole number of days can mean the same in every zone. */
-function dependsOnZone({ every, calendars = [] }: When): boolean {
-  if (every === undefined || calendars.length > 0) return true
+function dependsOnZone({ every, calendars = [], endTime }: When): boolean {
+  const endsOnDate = typeof endTime === 'string' && readDate(endTime) !== undefined
+  if (every === undefined || calendars.length > 0 || endsOnDate) return true
   return parseDurationOption(every, 'every') % dayMs === 0
 }
 

@@ -45,6 +45,7 @@ func TestJobs(t *testing.T) {
 		{"chain", chain}, {"broken", brokenChain}, {"results", anyResult}, {"arguments", anyArgument},
 		{"fields", unknownFields}, {"later", laterChain}, {"last", laterLastStep}, {"fragile", panickingInput},
 		{"steps", newerSteps}, {"foreign", foreignSchedules}, {"moved", movedSchedules},
+		{"partial", partialUpdate},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}
@@ -352,4 +353,23 @@ func movedSchedules(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Appli
 		listed = append(listed, one.ID)
 	}
 	expect(t, listed, "[moved-from moved-to]")
+}
+
+// An update with a nil mask replaces the timing, and keeps the zone, the end and the target.
+func partialUpdate(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Application) {
+	schedules := cluster.Client.Schedules
+	spec := schedd.ScheduleSpec{Intervals: []schedd.Interval{{Every: 300 * day}}, TimeZone: "Asia/Tokyo", EndDate: "2099-03-10"}
+	task := schedd.TaskTemplate{Target: schedd.ToWorker("partial")}
+	if _, err := schedules.Create(t.Context(), schedd.Schedule{ID: "partial", Spec: spec, Task: task}); err != nil {
+		t.Fatal(err)
+	}
+	defer schedules.Delete(t.Context(), "partial")
+	change := schedd.Schedule{ID: "partial", Spec: schedd.ScheduleSpec{Cron: []string{"@yearly"}}}
+	changed, err := schedules.Update(t.Context(), change, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := changed.Spec; len(got.Cron) != 1 || len(got.Intervals) != 0 || got.TimeZone != spec.TimeZone || got.EndDate != spec.EndDate {
+		t.Errorf("the spec is %+v", got)
+	}
 }

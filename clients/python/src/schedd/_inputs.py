@@ -81,22 +81,22 @@ def encode_spec(fields: Mapping[str, Any]) -> Json:
 def _separate_dates(fields: Mapping[str, Any]) -> dict[str, Any]:
     """Moves the dates that were given as times to the API's fields for whole days, as text."""
     moved = dict(fields)
-    if _is_date(moved.get("end_time")) and not moved.get("end_date"):
+    if is_date(moved.get("end_time")) and not moved.get("end_date"):
         moved["end_date"] = moved.pop("end_time")
-    if _is_date(moved.get("end_date")):
+    if is_date(moved.get("end_date")):
         moved["end_date"] = moved["end_date"].isoformat()
     times, days = moved.get("exclude_times"), moved.get("exclude_dates") or ()
     if not isinstance(days, _LISTS):
         return moved
-    if isinstance(times, _LISTS) and any(map(_is_date, times)):
-        moved["exclude_times"] = [one for one in times if not _is_date(one)]
-        days = [*days, *filter(_is_date, times)]
+    if isinstance(times, _LISTS) and any(map(is_date, times)):
+        moved["exclude_times"] = [one for one in times if not is_date(one)]
+        days = [*days, *filter(is_date, times)]
     if days:
-        moved["exclude_dates"] = [one.isoformat() if _is_date(one) else one for one in days]
+        moved["exclude_dates"] = [one.isoformat() if is_date(one) else one for one in days]
     return moved
 
 
-def _is_date(value: object) -> bool:
+def is_date(value: object) -> bool:
     return isinstance(value, date) and not isinstance(value, datetime)
 
 

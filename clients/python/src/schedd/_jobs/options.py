@@ -13,7 +13,7 @@ from schedd import models
 from schedd._durations import parse_duration
 from schedd._errors import invalid_argument
 from schedd._fields import QueueFields, ScheduleFields, TaskFields
-from schedd._inputs import encode_queue
+from schedd._inputs import encode_queue, is_date
 from schedd._jobs.dialect import convert_fields
 from schedd._jobs.generated_options import DURATIONS, CallOnlyOptions, ScheduleOptions, TaskOptions
 from schedd._jobs.middleware import RetryOn
@@ -173,7 +173,7 @@ def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
 
 def depends_on_zone(when: Mapping[str, Any]) -> bool:
     """Only an interval that is not a whole number of days can mean the same in every zone."""
-    if when.get("every") is None or when.get("calendars"):
+    if when.get("every") is None or when.get("calendars") or is_date(when.get("end_time")):
         return True
     return not _parse_durations(when)["every"] % timedelta(days=1)
 

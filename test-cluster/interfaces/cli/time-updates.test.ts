@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { testCluster } from '../../testkit/index.ts'
-import { exitCodes } from '../process/exit-codes.ts'
-import { omitDefaults, setUpSchedctl } from '../testing/schedctl-process.ts'
+import { testCluster } from '../../../testkit/index.ts'
+import { exitCodes } from '../../../cli/process/exit-codes.ts'
+import { omitDefaults, setUpSchedctl } from '../../../cli/testing/schedctl-process.ts'
 
 const { home, node, run } = setUpSchedctl()
 const schedd = await testCluster({ startTime: '2027-01-01T00:00:00Z' })
