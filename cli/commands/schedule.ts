@@ -1,5 +1,6 @@
 // `schedctl schedule create|update|get|list|count`.
 
+import { Option } from 'commander'
 import type { MessageOutputs } from '#proto'
 import { clearOption, addClearedPaths } from '../options/clear-option.ts'
 import { command, type Options } from '../session/command.ts'
@@ -30,7 +31,7 @@ import {
   timesEditOptions,
   timesFields,
 } from '../options/schedule-times-change.ts'
-import { adoptScheduleZone, findSchedule } from '../options/schedule-zone.ts'
+import { adoptZoneForUpdate, findSchedule } from '../options/schedule-zone.ts'
 import type { Session } from '../session/session.ts'
 import { assertTarget } from '../options/task-options.ts'
 import { spanToMs } from '../input/times.ts'
@@ -59,6 +60,11 @@ const updateOptions = {
   ...flags.etag,
   ...writeOptions,
 }
+
+/** The options of an update that take times, as Commander names them. */
+const timeOptionKeys = Object.keys(updateOptions)
+  .filter((one) => one.endsWith(' <time>'))
+  .map((one) => new Option(one).attributeName())
 
 export const scheduleCommands = [
   command({
@@ -169,7 +175,8 @@ async function update(
   scheduleId: string,
 ): Promise<void> {
   const { call, show, done, out, namespace } = session
-  await adoptScheduleZone(session, scheduleId, [Reflect.get(options, 'start')])
+  const written = timeOptionKeys.flatMap((key): unknown => Reflect.get(options, key))
+  await adoptZoneForUpdate(session, scheduleId, written)
   const { schedule: changes, paths: set } = await parseScheduleOptions(options)
   const edits = parseListEdits(timesFields, options)
   const named = [...new Set([...set, ...edits.map(({ path }) => path)])]

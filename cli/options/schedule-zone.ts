@@ -1,7 +1,7 @@
 // Reads the dates of a command in the zone of the stored schedule that the command is about.
 
 import type { MessageOutputs } from '#proto'
-import { readDate } from '#proto/read'
+import { readDate, readMoment } from '#proto/read'
 import type { SchedulerError } from '#sdk'
 import { setCommandTimeZone } from '../input/times.ts'
 import type { Session } from '../session/session.ts'
@@ -15,8 +15,27 @@ export async function adoptScheduleZone(
   scheduleId: string,
   texts: readonly (string | undefined)[],
 ): Promise<void> {
+  if (texts.some((text) => text !== undefined && readDate(text) !== undefined)) {
+    await useStoredZone(session, scheduleId)
+  }
+}
+
+/**
+ * Does the same for every time without an offset in `schedule update`. That command cannot ask for
+ * `--time-zone`, which would change the schedule's zone.
+ */
+export async function adoptZoneForUpdate(
+  session: Session,
+  scheduleId: string,
+  texts: readonly unknown[],
+): Promise<void> {
+  const lacksZone = (text: unknown): boolean =>
+    typeof text === 'string' && !readMoment(text).ok && readMoment(text, { timeZone: 'UTC' }).ok
+  if (texts.some(lacksZone)) await useStoredZone(session, scheduleId)
+}
+
+async function useStoredZone(session: Session, scheduleId: string): Promise<void> {
   if (session.parsed.opts()['timeZone'] !== undefined) return
-  if (!texts.some((text) => text !== undefined && readDate(text) !== undefined)) return
   const schedule = await findSchedule(session, scheduleId)
   if (schedule !== undefined) setCommandTimeZone(schedule.spec?.timeZone || 'UTC')
 }

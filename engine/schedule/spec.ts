@@ -149,7 +149,8 @@ function resolveEnd(spec: PlainSpec, zone: Zone | undefined, report: Report): nu
 function checkDate(date: string, field: string, report: Report): boolean {
   const ms = Date.parse(date)
   // Date.parse reads 30 February as 2 March, so the date must also print as it was written.
-  const isDate = ms >= 0 && ms < timeMaxSeconds * 1000 && new Date(ms).toJSON().slice(0, 10) === date
+  const isDate =
+    ms >= 0 && ms < timeMaxSeconds * 1000 && new Date(ms).toJSON().slice(0, 10) === date
   if (!isDate) report(field, `is not a day from 1970 to ${yearMax}; write it as YYYY-MM-DD`)
   return isDate
 }

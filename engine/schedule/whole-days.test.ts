@@ -42,7 +42,8 @@ for (const [timeZone, date, hourCount] of days) {
         .preview(fromMs, 120)
         .filter((ms) => ms < untilMs)
     // Swedish dates are written as in ISO 8601.
-    const { format: dateOf } = new Intl.DateTimeFormat('sv-SE', { timeZone })
+    const format = new Intl.DateTimeFormat('sv-SE', { timeZone })
+    const dateOf = (ms: number): string => format.format(ms)
     const all = listRuns({})
     assert.equal(all.filter((ms) => dateOf(ms) === date).length, hourCount)
     const untilEnd = all.filter((ms) => dateOf(ms) <= date)

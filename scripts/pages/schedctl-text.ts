@@ -65,12 +65,18 @@ An error has three lines: what happened, why (with its [code](errors.md)), and w
 ## Values
 
 - **Times** are RFC 3339, seconds since 1970, \`now\`, or relative to the server's clock:
-  \`"in 5m"\`, \`+90s\`, \`"2h ago"\`. A time without an offset needs \`--tz Europe/Berlin\`.
+  \`"in 5m"\`, \`+90s\`, \`"2h ago"\`. A time without an offset needs \`--tz Europe/Berlin\`,
+  except in \`schedule update\`, which reads it in the schedule's zone.
+- **A date** is its whole day in a schedule's \`--end\` and \`--exclude-time\`. As a bound it is the
+  start of that day, so \`--from 2027-01-01 --until 2027-02-01\` is January. A stored schedule's
+  \`backfill\`, \`occurrences\` and \`times\` read dates in its zone.
 - **Durations** have units: \`500ms\`, \`1m30s\`, \`2h\`, \`7d\`, \`2w\`, \`PT10M\`.
 - **\`--data\`** takes text, \`@file\`, or \`-\` for stdin. JSON is sent as \`application/json\`,
   other text as UTF-8 \`text/plain\`. With \`--content-type\` the bytes are sent unchanged.
 - **An \`update\`** changes only the given fields. \`--label team-\` removes a label, and
-  \`--header "x-key:"\` a header.
+  \`--header "x-key:"\` a header. \`--day\`, \`--every-year\`, \`--weekday\`, \`--exclude-time\` and
+  \`--add-time\` add to their lists, and options such as \`--remove-day\` remove from them.
+  \`--clear day --day …\` replaces the list.
 - **Filters** must all match; within a list, such as \`--status 429,5xx\`, any value may.
 
 ## In scripts

@@ -41,7 +41,9 @@ function isUtc({ timeZone }: Spec): boolean {
  */
 function dependsOnZone(spec: Spec): boolean {
   const { cron, rrules, excludeCron, excludeDates, calendars, endDate } = spec
-  return [cron, rrules, excludeCron, excludeDates, calendars, endDate].some(({ length }) => length > 0)
+  return [cron, rrules, excludeCron, excludeDates, calendars, endDate].some(
+    ({ length }) => length > 0,
+  )
 }
 
 type Interval = Spec['intervals'][number]
@@ -74,7 +76,9 @@ function describeRestrictions(key: string, spec: Spec): string[] {
     clauses.push(`but not at ${describeSingleTimes(excludeTimes.length)}`)
   if (excludeDates.length > 0) {
     const { length } = excludeDates
-    clauses.push(`but not on ${length > datesNamedMax ? `${length} days` : excludeDates.join(', ')}`)
+    clauses.push(
+      `but not on ${length > datesNamedMax ? `${length} days` : excludeDates.join(', ')}`,
+    )
   }
   for (const { calendarId, mode } of calendars) {
     if (mode === 'CALENDAR_MODE_ONLY') clauses.push(`only on days of calendar ${calendarId}`)

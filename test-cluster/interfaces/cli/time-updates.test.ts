@@ -50,7 +50,7 @@ test("a date is a whole day of the schedule's zone, and exclusions add up", asyn
   await schedctl('schedule update b --start 2029-03-07 --end 11.03.2029 --exclude-time 2029-03-08')
   assert.equal((await schedules.get('b')).startTime?.toJSON(), '2029-03-06T23:00:00.000Z')
   for (const _ of ['first', 'repeat']) {
-    await schedctl('schedule update b --exclude-time 2029-03-09T11:00Z --request-id r')
+    await schedctl('schedule update b --exclude-time 2029-03-09T12:00 --request-id r')
   }
   assert.equal(await listRuns('b'), '07T11,10T11,11T11')
   await schedctl('schedule update b --remove-exclude-time 2029-03-08')
@@ -129,10 +129,10 @@ test('LIST-1: an edit that loses a race is made again on the new list', async ()
 })
 
 test('a date is not sent to a cluster that would drop it', async () => {
-  node.answers = { GetShardMap: { featureLevel: 16 }, UpdateSchedule: {} }
+  node.answers = { GetShardMap: { featureLevel: 16 }, GetSchedule: {}, UpdateSchedule: {} }
   const { stderr } = await run(['schedule', 'update', 's', '--end', '2030-01-03'])
   assert.match(stderr, /spec\.end_date needs schedd 0\.13\.0/)
-  assert.equal(node.calls.length, 0)
+  assert.ok(node.calls.every(({ method }) => method !== 'UpdateSchedule'))
 })
 
 test("a range of dates begins and ends with the days of the schedule's zone", async () => {
