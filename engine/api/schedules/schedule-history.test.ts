@@ -263,6 +263,13 @@ test('a remembered range is not expanded by a calendar that has changed since', 
   assert.match(await whyOn(2), /^NO_RECORD .* 40 times from .* a calendar leaves out its day/)
 })
 
+test('an interval from the end of a run has its planned time, and no later ones yet', async (t) => {
+  const intervals = [{ every: { seconds: '3600' }, anchor: 'INTERVAL_ANCHOR_COMPLETION' }]
+  const { whyOn } = await startDaily(t, undefined, { cron: [], intervals })
+  assert.match(await whyOn(0), /^WILL_RUN [^\n]*$/)
+  assert.match(await whyOn(1), /^NOT_LISTED .* so far: its times count from the ends of its runs$/)
+})
+
 test('a day with too many times is cut at both ends, and says so', async (t) => {
   const { fixture, explain, timeOf, passUntil } = await startDaily(t, undefined, {
     cron: ['* * * * *'],

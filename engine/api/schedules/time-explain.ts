@@ -28,8 +28,6 @@ interface Subject {
   readonly nowMs: number
 }
 
-type Evaluable = Subject & { readonly times: ScheduleTimes }
-
 export async function readSubject(
   context: ScheduleContext,
   read: ReadSchedule & Pick<Subject, 'times'>,
@@ -46,7 +44,11 @@ export function explainTime(subject: Subject, atMs: number): Explanation[] {
   const known = explainKnownTime(subject, atMs)
   if (known !== undefined) return [known]
   if (times === undefined) return isForgotten(subject, atMs) ? [explainNoRecord(subject, atMs)] : []
-  const fromSpec = explainFromSpec(times, atMs, subject.nowMs)
+  // The definition cannot list a time that counts from the end of a run, but the schedule has it.
+  const isPlanned = atMs === schedule.nextNominalMs && times.evaluator.followsRuns
+  const fromSpec = isPlanned
+    ? explainListed(atMs, subject.nowMs)
+    : explainFromSpec(times, atMs, subject.nowMs)
   if (fromSpec.code === 'WILL_RUN') return [explainStop(schedule, atMs) ?? fromSpec]
   if (fromSpec.code === 'LISTED') return [fromSpec, ...explainMissingRun(subject, atMs)]
   const mayHaveDiffered = atMs >= schedule.createdAtMs && !hasSameTimesSince(subject, atMs)
@@ -145,17 +147,19 @@ export function explainFromSpec(
   if (atMs < startMs) return buildExplanation('BEFORE_START', 'the schedule starts later', startMs)
   if (atMs > endMs)
     return buildExplanation('AFTER_END', 'the schedule ends before that time', endMs)
-  if (evaluator.next(atMs - 1) === atMs) {
-    const note = evaluator.explainMove(atMs)
-    const more = note === '' ? '' : ` (${note})`
-    const message = atMs > nowMs ? `it will run then${more}` : `it is one of its times${more}`
-    return buildExplanation(atMs > nowMs ? 'WILL_RUN' : 'LISTED', message, atMs)
-  }
+  if (evaluator.next(atMs - 1) === atMs)
+    return explainListed(atMs, nowMs, evaluator.explainMove(atMs))
   const left = evaluator.skippedBetween(atMs, atMs + 1, 1)[0]
   if (left !== undefined) {
     return buildExplanation(left.reason, `it does not run: ${describeSkip(left.reason)}`, atMs)
   }
   return explainNotListed('it is not one of its times, or is excluded', evaluator.next(atMs))
+}
+
+function explainListed(atMs: number, nowMs: number, note = ''): Explanation {
+  const more = note === '' ? '' : ` (${note})`
+  const message = atMs > nowMs ? `it will run then${more}` : `it is one of its times${more}`
+  return buildExplanation(atMs > nowMs ? 'WILL_RUN' : 'LISTED', message, atMs)
 }
 
 function explainNotListed(fact: string, nextMs: number | undefined): Explanation {
@@ -178,7 +182,12 @@ export function explainPeriod(subject: Subject, period: Period): Explanation[] {
   )
   const openFromMs = Math.max(fromMs, settledMs + 1, schedule.createdAtMs)
   const open = times && listTimes(times, { fromMs: openFromMs, untilMs })
-  const explained = [...new Set([...known, ...(open?.times ?? [])])]
+  const { nextNominalMs } = schedule
+  const isPlanned =
+    times?.evaluator.followsRuns && nextNominalMs >= fromMs && nextNominalMs < untilMs
+  const explained = [
+    ...new Set([...known, ...(open?.times ?? []), ...(isPlanned ? [nextNominalMs] : [])]),
+  ]
     .sort((a, b) => a - b)
     .flatMap((timeMs) => explainTime(subject, timeMs).slice(-1).map(dateWith(timeMs, period)))
   const earlier = `it had earlier occurrences ${words}, which "schedctl schedule occurrences" lists`
@@ -190,7 +199,7 @@ export function explainPeriod(subject: Subject, period: Period): Explanation[] {
     ...(open?.isCut ? [explainLaterTimes(period)] : []),
   ]
   if (findings.length > 0 || times === undefined) return findings
-  return [explainEmptyPeriod({ times, nowMs: subject.nowMs }, period)]
+  return [explainEmptyPeriod(times, period, subject.nowMs)]
 }
 
 export function explainPeriodFromSpec(
@@ -199,7 +208,7 @@ export function explainPeriodFromSpec(
   nowMs: number,
 ): Explanation[] {
   const listed = listTimes(times, period)
-  if (listed.times.length === 0) return [explainEmptyPeriod({ times, nowMs }, period)]
+  if (listed.times.length === 0) return [explainEmptyPeriod(times, period, nowMs)]
   return [
     ...listed.times.map((ms) => dateWith(ms, period)(explainFromSpec(times, ms, nowMs))),
     ...(listed.isCut ? [explainLaterTimes(period)] : []),
@@ -242,11 +251,14 @@ function findUnknownMs({ page: { remembered, incompleteBeforeMs } }: Subject, fr
 }
 
 function explainEmptyPeriod(
-  { times, nowMs }: Pick<Evaluable, 'times' | 'nowMs'>,
+  { evaluator }: ScheduleTimes,
   { words, timeZone, untilMs }: Period,
+  nowMs: number,
 ): Explanation {
   const fact = `it ${untilMs <= nowMs ? 'had' : 'has'} no occurrence ${words}, ${timeZone}`
-  return explainNotListed(fact, times.evaluator.next(untilMs - 1))
+  if (!evaluator.followsRuns) return explainNotListed(fact, evaluator.next(untilMs - 1))
+  const soFar = untilMs <= nowMs ? '' : ', so far: its times count from the ends of its runs'
+  return buildExplanation('NOT_LISTED', fact + soFar, 0)
 }
 
 function explainLaterTimes({ words }: Period): Explanation {
