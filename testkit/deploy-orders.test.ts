@@ -236,11 +236,9 @@ test("a job's own schedules are not changed or outdated in silence", async (t) =
   await client.call('CreateSchedule', {
     schedule: { ...nightly('charge').schedule, scheduleId: 'ada' },
   })
-  const { warnings } = await client.call('UpdateSchedule', {
-    schedule: { ...nightly('report').schedule, scheduleId: 'ada' },
-  })
-  assert.match(warnings[0]?.message ?? '', /^ada was a schedule of the job charge, and now runs/)
+  const schedule = { ...nightly('report').schedule, scheduleId: 'ada' }
+  await assert.rejects(client.call('UpdateSchedule', { schedule }), /belongs to the job charge/)
   assert.deepEqual(await listWarnings('2', version(10, '{}')), [])
   const told = await listWarnings('3', version(20))
-  assert.match(told.join('\n'), /^report has new options, but .* at run time \(1\) keep [^\n]*$/)
+  assert.match(told.join('\n'), /^charge has new options, but .* at run time \(1\) keep [^\n]*$/)
 })

@@ -169,8 +169,9 @@ export const producerCases: Cases<CaseContext> = {
   },
 
   async "JOB-8: a job leaves another's schedule alone"({ producer, admin, unique }) {
+    const owner = { namespace: admin.calls.namespace, application: unique }
     const jobs = [{ jobId: unique }]
-    await admin.call('DeclareApplication', { application: unique, revision: '1', jobs })
+    await admin.call('DeclareApplication', { ...owner, revision: '1', jobs })
     const task = { worker: { handler: unique } }
     const { etag } = await admin.schedules.create({ ...distant, scheduleId: unique, task })
     const fields = {
@@ -192,7 +193,7 @@ export const producerCases: Cases<CaseContext> = {
       assert.match(failure.message, new RegExp(`belongs to the job ${unique}`), op)
     }
     assert.equal((await admin.schedules.get(unique)).etag, etag)
-    await admin.call('DeleteApplication', { application: unique })
+    await admin.call('DeleteApplication', owner)
     await producer.ask('unschedule', 'ping', fields)
     await assert.rejects(admin.schedules.get(unique), { code: 'SCHEDULE_NOT_FOUND' })
   },
