@@ -99,8 +99,10 @@ function explainStop(schedule: ScheduleRecord, atMs: number): Explanation | unde
   return buildExplanation('PAUSED', message, pause.atMs)
 }
 
-const explainCreation = ({ createdAtMs }: ScheduleRecord): Explanation =>
-  buildExplanation('BEFORE_CREATION', 'the schedule was made later', createdAtMs)
+function explainCreation({ createdAtMs }: ScheduleRecord, isInPeriod = false): Explanation {
+  const when = isInPeriod ? `only at ${iso(createdAtMs)}` : 'later'
+  return buildExplanation('BEFORE_CREATION', `the schedule was made ${when}`, createdAtMs)
+}
 
 /** Returns whether an occurrence at this time may have left neither a record nor an outcome. */
 const isForgotten = ({ page }: Subject, atMs: number): boolean => atMs < page.incompleteBeforeMs
@@ -239,7 +241,7 @@ function explainUnknownStart(
     fromMs < untilMs && (!hasSameTimesSince(subject, fromMs) || lacksTime(fromMs, decidedUntilMs))
   const what = `${known.size > 0 ? 'other ' : ''}occurrences ${period.words}`
   return [
-    ...(isTooEarly ? [explainCreation(schedule)] : []),
+    ...(isTooEarly ? [explainCreation(schedule, period.untilMs > createdAtMs)] : []),
     ...(isUnknown ? [explainNoRecord(subject, findUnknownMs(subject, fromMs), what)] : []),
   ]
 }
