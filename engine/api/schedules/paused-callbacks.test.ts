@@ -19,12 +19,19 @@ async function setUp(t: TestContext, schedule: object = {}, level = latestLevel)
   await createTestSchedule(fixture, { taskTemplate, ...schedule })
   return {
     fixture,
+    startMs,
     run: (minute: number): string => runId(startMs + minute * minuteMs),
     async pauseFor(minutes: number, catchUp: boolean): Promise<void> {
       await fixture.schedules('PauseSchedule', name)
       await fixture.pass(minutes * minuteMs)
       await fixture.schedules('ResumeSchedule', { ...name, catchUp })
       await fixture.lead()
+    },
+    async expireAfter(minutes: number, minuteOfRun: number): Promise<void> {
+      await fixture.pass(minutes * minuteMs)
+      const id = runId(startMs + minuteOfRun * minuteMs)
+      await fixture.apply({ type: 'ExpireTasks', keys: [`default/${id}`] })
+      assert.equal(readRecord(fixture, id).state, 'EXPIRED')
     },
     /** Lists the minutes of the runs that have a callback. */
     async listReported(): Promise<number[]> {
@@ -80,4 +87,44 @@ test('a run whose jitter ends during a pause is not reported if catch-up skips i
   await scene.pauseFor(2.5, true)
   assert.equal(readRecord(scene.fixture, scene.run(1)).origin?.run?.skipReason, 'CATCHUP_POLICY')
   assert.deepEqual(await scene.listReported(), [])
+})
+
+test('a run that still had time to start after the resume reports its expiry', async (t) => {
+  const scene = await setUp(t)
+  await scene.pauseFor(1.5, true)
+  await scene.expireAfter(2, 1)
+  assert.ok((await scene.listReported()).includes(1))
+})
+
+test('a deadline that passes between two pauses is reported', async (t) => {
+  const spec = { cron: ['*/10 * * * *'] }
+  const scene = await setUp(t, { spec, overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE' })
+  const { fixture, run } = scene
+  const first = 10 - (new Date(scene.startMs).getUTCMinutes() % 10)
+  await fixture.pass(first * minuteMs)
+  await fixture.pass(10.5 * minuteMs)
+  await scene.pauseFor(0.5, false)
+  await fixture.pass(3 * minuteMs)
+  await scene.pauseFor(0.5, false)
+  await fixture.apply({ type: 'ExpireTasks', keys: [`default/${run(first)}`] })
+  await scene.expireAfter(0, first + 10)
+  assert.deepEqual(await scene.listReported(), [first, first + 10])
+})
+
+test('an overlap with a run that outlasts the whole pause is reported', async (t) => {
+  const scene = await setUp(t)
+  await scene.fixture.pass(1.5 * minuteMs)
+  await scene.pauseFor(0.75, true)
+  assert.deepEqual(await scene.listReported(), [2])
+})
+
+test('a caught-up run that a later occurrence pushes out of the buffer is reported', async (t) => {
+  const scene = await setUp(t, {
+    overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE',
+    catchup: { misfireGrace: toDuration(10 * minuteMs) },
+  })
+  await scene.pauseFor(3.5, true)
+  assert.equal(readRecord(scene.fixture, scene.run(2)).origin?.run?.skipReason, 'BUFFER_FULL')
+  await scene.fixture.pass(minuteMs)
+  assert.deepEqual(await scene.listReported(), [3])
 })

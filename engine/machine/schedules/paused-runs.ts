@@ -8,8 +8,15 @@
 
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { isOwn, type PauseSpan, type ScheduleLife } from '../records/schedule-records.ts'
+import {
+  isOwn,
+  lifeOf,
+  type PauseSpan,
+  type ScheduleLife,
+  type ScheduleRecord,
+} from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
+import { occurrenceKey } from './occurrence-name.ts'
 import { scheduleOf } from './run-slots.ts'
 
 /** Attributes the skips that the current command has just recorded to a pause. */
@@ -20,13 +27,24 @@ export function attributeSkipsToPause(state: State): void {
 /** Returns the change that remembers the schedule's pause, which ends at `untilMs`. */
 export function rememberPause(
   state: State,
-  { pause, lastPause, settledMs }: ScheduleLife,
+  schedule: ScheduleRecord,
   untilMs: number,
 ): Partial<ScheduleLife> | undefined {
+  const { pause, lastPause } = lifeOf(schedule)
   if (pause === undefined || !isRuleActive(state, 'pausesCallNoHandler')) return undefined
-  // The occurrences of the previous pause may still await their catch-up. Then one span covers both.
-  const isPending = lastPause !== undefined && lastPause.untilMs > settledMs
+  // One span covers both pauses only if it must, since it hides the misses between them too.
+  const isPending = lastPause !== undefined && hasUndecidedRuns(schedule, lastPause)
   return { lastPause: { fromMs: isPending ? lastPause.fromMs : pause.atMs, untilMs } }
+}
+
+/** Returns whether a past pause has runs that are yet to be skipped or to expire. */
+function hasUndecidedRuns(schedule: ScheduleRecord, pause: PauseSpan): boolean {
+  const { nextNominalMs, template } = schedule
+  if (nextNominalMs !== 0 && nextNominalMs < pause.untilMs) return true
+  if (template.startDeadlineMs === 0) return false
+  return lifeOf(schedule).buffer.some((run) =>
+    covers(pause, run.fireAtMs + template.startDeadlineMs),
+  )
 }
 
 /** Returns whether a task that has just ended is such a run. */
@@ -35,16 +53,30 @@ export function isLostToPause(state: State, task: TaskRecord): boolean {
   if (run === undefined || (task.state !== 'SKIPPED' && task.state !== 'EXPIRED')) return false
   if (!isRuleActive(state, 'pausesCallNoHandler')) return false
   if (run.skipReason === 'PAUSED' || state.endedByPause.has(task.number)) return true
-  const pause = isOwn(run.source) ? scheduleOf(state, task)?.life?.lastPause : undefined
-  if (pause === undefined) return false
+  const schedule = isOwn(run.source) ? scheduleOf(state, task) : undefined
+  const pause = schedule?.life?.lastPause
+  if (schedule === undefined || pause === undefined) return false
   const { fireAtMs, startDeadlineMs } = task.definition
-  // After a resume with catch-up, the pause's occurrences can be skipped for any reason. A range
-  // that began before the pause includes an outage, which is reported.
-  if (task.state === 'SKIPPED') {
-    return covers(pause, run.firstMissedMs || fireAtMs) && covers(pause, fireAtMs)
-  }
-  // The run was due during the pause, or the pause has kept it in the buffer beyond its deadline.
-  return covers(pause, fireAtMs) || covers(pause, fireAtMs + startDeadlineMs)
+  // A run whose deadline came after the resume had its chance, even if it was due during the pause.
+  if (task.state === 'EXPIRED') return covers(pause, fireAtMs + startDeadlineMs)
+  // A range that began before the pause includes an outage, which is reported.
+  if (!covers(pause, run.firstMissedMs || fireAtMs) || !covers(pause, fireAtMs)) return false
+  const isOverlap = run.skipReason === 'OVERLAP' || run.skipReason === 'BUFFER_FULL'
+  return !isOverlap || isCrowdedByResume(state, schedule, pause)
+}
+
+/**
+ * Returns whether an overlap comes from the runs that a resume has released at once. It does not if
+ * the runs in the way have outlasted the whole pause, or if an occurrence after the pause has taken
+ * the place in the buffer.
+ */
+function isCrowdedByResume(state: State, schedule: ScheduleRecord, pause: PauseSpan): boolean {
+  const { runs, buffer } = lifeOf(schedule)
+  if (buffer.some(({ nominalMs }) => nominalMs >= pause.untilMs)) return false
+  return runs.some((nominalMs) => {
+    const task = state.tasks.read(occurrenceKey(schedule.key, nominalMs))
+    return task !== undefined && task.createdAtMs > pause.fromMs
+  })
 }
 
 function covers({ fromMs, untilMs }: PauseSpan, timeMs: number): boolean {

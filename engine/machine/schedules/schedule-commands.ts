@@ -409,7 +409,7 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
       ...life,
       pause: undefined,
       pauses: catchUp ? life.pauses : appendPauseSpan(state, life, atMs),
-      ...rememberPause(state, life, atMs),
+      ...rememberPause(state, s, atMs),
       ...(isManual ? { failuresForgiven: life.failuresInRow } : {}),
     }
   })

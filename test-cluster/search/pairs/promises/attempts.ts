@@ -2,6 +2,7 @@
 
 import { type Delivery, type History, type Run, toCaseSeconds } from '../history.ts'
 import { amounts, type Case } from '../options.ts'
+import { judgeLossToPause } from './paused-runs.ts'
 import {
   countedAttempts,
   effectiveDueTime,
@@ -196,18 +197,8 @@ export const attemptPromises: readonly ManualPromise[] = [
       for (const run of h.c.callbacks ? h.runs : []) {
         const events = h.callbacks.filter(({ about }) => about === run.taskId).map((e) => e.event)
         const told = events.filter((event) => Object.values(eventOf).includes(event)).join()
-        // No callback reports what a pause has caused. testkit/paused-runs.test.ts checks which
-        // other skips and expiries those are, so here a case with a pause allows both.
-        const isQueuePaused = h.c.event === 'queue pause' || h.c.deadLetters === 'STOP_DISPATCH'
-        const hasPause =
-          h.c.subject !== 'tasks' &&
-          (isQueuePaused || h.c.event.startsWith('pause') || h.c.failures !== 'go on')
-        const mayBeSilent = hasPause && eventOf[run.state] === 'MISSED'
-        const expected = run.reason === 'PAUSED' ? '' : eventOf[run.state]
-        yield [
-          told === expected || (mayBeSilent && told === ''),
-          `${describeRun(run)} is ${run.state}, and told "${told}"`,
-        ]
+        const expected = judgeLossToPause(h, run).map((is) => (is ? '' : eventOf[run.state]))
+        yield [expected.includes(told), `${describeRun(run)} is ${run.state}, and told "${told}"`]
         const isUnclear = (one: Delivery): boolean =>
           mayBeUnreported(h, one) || one.ending === 'cut'
         if (run.deliveries.some(isUnclear) || run.state !== 'COMPLETED') continue

@@ -16,7 +16,8 @@ import {
 type ScheduleHistory = History<ScheduleCase>
 
 const concurrentRunLimit = (c: ScheduleCase): number => c.maxConcurrentRuns || 1
-const isOverlap = ({ reason }: Run): boolean => reason === 'OVERLAP' || reason === 'BUFFER_FULL'
+export const isOverlap = ({ reason }: Run): boolean =>
+  reason === 'OVERLAP' || reason === 'BUFFER_FULL'
 
 /** A run that still waits for its jitter when a pause begins is an occurrence of that pause. */
 function mayWaitForJitterAt(c: ScheduleCase, { due }: Run, { from }: Span): boolean {
@@ -24,7 +25,7 @@ function mayWaitForJitterAt(c: ScheduleCase, { due }: Run, { from }: Span): bool
 }
 
 /** Returns the periods in which the schedule paused itself after consecutive failures. */
-function findAutomaticPauses({ c, runs, end }: ScheduleHistory): Span[] {
+export function findAutomaticPauses({ c, runs, end }: ScheduleHistory): Span[] {
   const ends = runs.filter(({ state }) => state === 'FAILED' || state === 'COMPLETED')
   const spans: Span[] = []
   let inRow = 0
@@ -57,7 +58,7 @@ function missedReason(h: ScheduleHistory, run: Run): string {
   if (!missed.includes(run)) return ''
   const followsDeadline = c.catchup === 'ALL' && c.startDeadline > 0
   const window =
-    c.window || (followsDeadline ? Math.max(c.startDeadline, c.grace || 60, 10) : Infinity)
+    c.window || (followsDeadline ? Math.max(c.startDeadline + jitterOf(c), 10) : Infinity)
   if (run.due < event.until - window) return 'CATCHUP_WINDOW'
   if (c.catchup !== 'ALL') return c.catchup === 'ONCE' && run === all.at(-1) ? '' : 'CATCHUP_POLICY'
   return missed.slice(-(c.maxCatchupRuns || 10_000)).includes(run) ? '' : 'CATCHUP_LIMIT'
