@@ -1236,9 +1236,10 @@ type CatchupPolicy struct {
 	// Which of the missed occurrences run. The default is ONCE.
 	Mode CatchupMode
 	// Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
-	// days. With the mode ALL, the default is the runs' start deadline, or 366 days if they have
-	// none. Otherwise it is 1 day. A window of exactly 1 day extends to the next occurrence if that
-	// is later, so a monthly run survives an outage of two days.
+	// days. With the mode ALL, the default is 366 days, and a window of that length ends at the
+	// runs' start deadline plus their jitter. Otherwise the default is 1 day. A window of exactly 1
+	// day extends to the next occurrence if that is later, so a monthly run survives an outage of
+	// two days.
 	Window time.Duration
 	// With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
 	// The default is 10,000, which is also the limit.

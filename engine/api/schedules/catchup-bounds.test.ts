@@ -34,7 +34,7 @@ test('all hourly runs follow an outage of five days', async (t) => {
   assert.deepEqual([stats.runningCount + stats.bufferedCount, stats.skipped], [120, []])
 })
 
-test('the window follows the start deadline, unless it is named', async (t) => {
+test('the stored window does not depend on the start deadline', async (t) => {
   const { fixture } = await start(t)
   const withDeadline = (hours: number, catchup: object = all): object => ({
     catchup,
@@ -42,7 +42,7 @@ test('the window follows the start deadline, unless it is named', async (t) => {
   })
   for (const hours of [6, 24, 48]) {
     await applyFile(fixture, withDeadline(hours))
-    assert.deepEqual(readBounds(fixture), [hours, 10_000])
+    assert.deepEqual(readBounds(fixture), widest)
     assert.deepEqual(await applyFile(fixture, withDeadline(hours)), ['s NONE'])
   }
   await applyFile(fixture, withDeadline(48, { ...all, window: toDuration(hourMs) }))

@@ -1,5 +1,6 @@
 // Fills in the defaults of a catch-up policy. Whoever chooses ALL wants every missed run, so its
-// bounds default to the widest that are of any use. The other modes look back one day.
+// bounds default to the widest, and the leader applies the start deadline (catchup-window.ts). The
+// other modes look back one day.
 //
 // Defaults are stored as values, so an export shows them, and a stored schedule never changes by
 // itself. But a file, a declaration or a program's `schedule()` is sent again at every deploy,
@@ -23,17 +24,18 @@ const narrowBounds: Bounds = {
   runsMax: apiLimits.catchupRunsDefault,
 }
 
+const widestBounds: Bounds = {
+  windowMs: apiLimits.catchupWindowMsMax,
+  runsMax: apiLimits.catchupRunsMax,
+}
+
 /** `before` is the stored schedule that the policy is to replace or to be compared with. */
-export function resolveCatchup(
-  given: Catchup,
-  startDeadlineMs: number,
-  before?: ScheduleRecord,
-): NonNullable<Catchup> {
+export function resolveCatchup(given: Catchup, before?: ScheduleRecord): NonNullable<Catchup> {
   const mode = !given || given.mode.endsWith('_UNSPECIFIED') ? 'CATCHUP_MODE_ONCE' : given.mode
   const graceMs = durationMs(given?.misfireGrace) ?? apiLimits.misfireGraceMsDefault
   const { windowMs, runsMax } =
     mode === 'CATCHUP_MODE_ALL'
-      ? { ...findWidestBounds(startDeadlineMs, graceMs), ...(before && findOldDefaults(before)) }
+      ? { ...widestBounds, ...(before && findOldDefaults(before)) }
       : narrowBounds
   return {
     mode,
@@ -56,9 +58,7 @@ export function dropDefaultsOfOldMode(
   const { policy } = lifeOf(before)
   const wasAll = policy.catchup === 'ALL'
   if (catchup === null || wasAll === (catchup.mode === 'CATCHUP_MODE_ALL')) return merged
-  const old = wasAll
-    ? findWidestBounds(before.template.startDeadlineMs, policy.graceMs)
-    : narrowBounds
+  const old = wasAll ? widestBounds : narrowBounds
   const hasOwnWindow = sent?.window || policy.catchupWindowMs !== old.windowMs
   const hasOwnCount = sent?.maxCatchupRuns || policy.catchupRunsMax !== old.runsMax
   const window = hasOwnWindow ? catchup.window : null
@@ -66,19 +66,10 @@ export function dropDefaultsOfOldMode(
   return { ...merged, catchup: { ...catchup, window, maxCatchupRuns } }
 }
 
-/** A run from before its start deadline would only expire, and one within the grace is not missed. */
-function findWidestBounds(startDeadlineMs: number, graceMs: number): Bounds {
-  const { catchupWindowMsMin, catchupWindowMsMax, catchupRunsMax } = apiLimits
-  const usefulMs = Math.max(startDeadlineMs || Infinity, graceMs, catchupWindowMsMin)
-  return { windowMs: Math.min(usefulMs, catchupWindowMsMax), runsMax: catchupRunsMax }
-}
-
 /** Returns the bounds that a schedule with ALL may have got as defaults from an older version. */
 function findOldDefaults(schedule: ScheduleRecord): Partial<Bounds> {
   const { catchup, catchupWindowMs: windowMs, catchupRunsMax: runsMax } = lifeOf(schedule).policy
   if (catchup !== 'ALL') return {}
-  // A window that equals the start deadline goes on following it.
-  const isOldWindow =
-    windowMs === narrowBounds.windowMs && windowMs !== schedule.template.startDeadlineMs
+  const isOldWindow = windowMs === narrowBounds.windowMs
   return { ...(isOldWindow && { windowMs }), ...(runsMax === narrowBounds.runsMax && { runsMax }) }
 }

@@ -1,6 +1,7 @@
 // Warns about options of a schedule or its task template that conflict with each other, so that
 // runs would be lost or an option would have no effect.
 
+import { followsStartDeadline } from '#engine/leader/schedules/catchup-window'
 import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import type { SchedulePolicy, TaskDefinition } from '#machine'
 import { apiLimits } from '#proto'
@@ -51,10 +52,10 @@ function checkJitterOverlap({ policy, times }: Defined, nowMs: number): Warning[
 
 function checkCatchUpDeadline({ policy, template: { startDeadlineMs } }: Defined): Warning[] {
   if (policy.catchup !== 'ALL' || startDeadlineMs === 0) return []
-  if (startDeadlineMs >= policy.catchupWindowMs) return []
+  if (startDeadlineMs >= policy.catchupWindowMs || followsStartDeadline(policy)) return []
   const message =
     `cannot run what was missed more than ${describeDuration(startDeadlineMs)} ago: ` +
-    'it expires by the start_deadline; raise that, or lower catchup.window to it'
+    'it expires by the start_deadline; raise that, or set catchup.window to 366d, which follows it'
   return [{ code: 'RUNS_LOST', field: 'schedule.catchup.mode', message }]
 }
 

@@ -186,7 +186,7 @@ function hasSameDefinition(
     ]
   }
   const old = normalize(decodeSchedule(schedule.spec).message, schedule)
-  const catchup = resolveCatchup(givenCatchup, template.startDeadlineMs, schedule)
+  const catchup = resolveCatchup(givenCatchup, schedule)
   return isDeepStrictEqual(old, normalize({ ...stored.message, catchup }, { template }))
 }
 

@@ -5,6 +5,7 @@ import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { zoneOf } from '#engine/schedule/index'
+import { followsStartDeadline } from '#engine/leader/schedules/catchup-window'
 import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { visibleState } from '#engine/shard/task-output'
@@ -346,7 +347,8 @@ function explainPolicies({ policy }: ScheduleLife): Explanation[] {
   if (catchupWindowMs < Number.MAX_SAFE_INTEGER) {
     const isDefault = catchupWindowMs === apiLimits.catchupWindowMsDefault
     const longer = isDefault ? ' (or until the next is due, if that is longer)' : ''
-    const window = `${describeDuration(catchupWindowMs)}${longer}`
+    const shorter = followsStartDeadline(policy) ? ' (or within their start deadline, if any)' : ''
+    const window = `${describeDuration(catchupWindowMs)}${longer}${shorter}`
     const message = `if runs were missed in the last ${window}, ${catchups[catchup]}`
     findings.push(buildExplanation('CATCHUP_POLICY', message, 0))
   }

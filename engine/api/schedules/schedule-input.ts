@@ -82,7 +82,7 @@ export async function checkSchedule(
   const { namespace, key, nowMs, before } = subject
   // Whatever an update leaves unchanged was accepted before, and stays valid.
   const known = before && toSubmittedSchedule(before)
-  const { message, own } = resolveJob(context, namespace, withDefaults(given))
+  const { message, own } = resolveJob(context, namespace, withDefaults(given, before))
   const references = {
     namespace,
     queue: message.taskTemplate?.queue || defaultQueue,
@@ -115,10 +115,7 @@ export async function checkSchedule(
   checkDuration({ v, field: `${path}jitter.max` }, jitter?.max, jitterRange)
   const unchangedDays = before && retainedLocalDays(decodeSchedule(before.spec), given.spec)
   const stored: StoredSchedule = {
-    message: {
-      ...withoutPayload(message),
-      catchup: resolveCatchup(given.catchup, template.startDeadlineMs, before),
-    },
+    message: withoutPayload(message),
     anchorMs: timestampMs(message.spec?.startTime) ?? before?.createdAtMs ?? nowMs,
     jitter: {
       maxMs: Math.max(0, durationMs(jitter?.max) ?? 0),
@@ -177,7 +174,7 @@ function withoutPayload(message: ScheduleMessage): ScheduleMessage {
 let definedFields: readonly (keyof ScheduleMessage)[] | undefined
 
 /** Drops the output-only fields and fills in the defaults. */
-function withDefaults(given: ScheduleMessage): ScheduleMessage {
+function withDefaults(given: ScheduleMessage, before?: ScheduleRecord): ScheduleMessage {
   const { overlapPolicy, catchup, spec, initialPauseReason } = given
   const defined: Record<keyof ScheduleMessage, unknown> = wholeMessage('Schedule')
   definedFields ??= changeableFields('Schedule') as (keyof ScheduleMessage)[]
@@ -190,8 +187,7 @@ function withDefaults(given: ScheduleMessage): ScheduleMessage {
     overlapPolicy: overlapPolicy.endsWith('_UNSPECIFIED') ? 'OVERLAP_POLICY_SKIP' : overlapPolicy,
     maxConcurrentRuns: given.maxConcurrentRuns || 1,
     bufferLimit: given.bufferLimit || apiLimits.bufferLimitDefault,
-    // The default window is narrowed later, once the template's start deadline is known.
-    catchup: resolveCatchup(catchup, 0),
+    catchup: resolveCatchup(catchup, before),
     spec: spec === null ? null : { ...spec, timeZone: spec.timeZone || 'UTC' },
   }
 }

@@ -24,6 +24,7 @@ import {
   type StepItem,
 } from '#machine'
 import { apiLimits } from '#proto/limits'
+import { computeCatchUpWindowMs } from './catchup-window.ts'
 import { findNewestTimes } from './newest-times.ts'
 import { resumeTimeline, type ScheduleTimes } from './schedule-times.ts'
 
@@ -370,12 +371,16 @@ class StepPlanner {
   }
 
   private chooseSkipReason(timeMs: number, { untilMs }: Backlog): SkipReason {
-    const { catchup, catchupWindowMs } = this.life.policy
-    if (timeMs < untilMs - catchupWindowMs) return 'CATCHUP_WINDOW'
-    return catchup === 'ALL' ? 'CATCHUP_LIMIT' : 'CATCHUP_POLICY'
+    if (timeMs < untilMs - this.catchUpWindowMs) return 'CATCHUP_WINDOW'
+    return this.life.policy.catchup === 'ALL' ? 'CATCHUP_LIMIT' : 'CATCHUP_POLICY'
   }
 
   // ----------------------------------------------------------------------------------- catch-up
+
+  private get catchUpWindowMs(): number {
+    const { startDeadlineMs } = this.schedule.template
+    return computeCatchUpWindowMs(this.life.policy, startDeadlineMs, this.times.stored.jitter.maxMs)
+  }
 
   /** Returns the occurrence's backlog, which it starts if needed, or undefined if it is on time. */
   private backlogAt(timeMs: number): Backlog | undefined {
@@ -415,7 +420,7 @@ class StepPlanner {
    */
   private findCatchUpWindowStart(timeMs: number, missedUntilMs: number): number {
     const { catchupWindowMs } = this.life.policy
-    const fromMs = Math.max(timeMs, this.bounds.nowMs - catchupWindowMs)
+    const fromMs = Math.max(timeMs, this.bounds.nowMs - this.catchUpWindowMs)
     const isDefault = catchupWindowMs === apiLimits.catchupWindowMsDefault
     if (!isDefault || fromMs === timeMs) return fromMs
     return Math.min(fromMs, this.findStartOfNewest(timeMs, missedUntilMs, 1) ?? fromMs)

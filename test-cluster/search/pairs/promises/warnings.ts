@@ -22,7 +22,7 @@ function expectedWarnings(c: Case): Readonly<Record<string, boolean>> {
     buffer_limit: c.bufferLimit > 0 && c.overlap !== 'BUFFER_ALL',
     max_catchup_runs: c.maxCatchupRuns > 0 && c.catchup !== 'ALL',
     window: c.window > 0 && c.grace === 0 && c.catchup !== 'SKIP',
-    mode: c.catchup === 'ALL' && c.startDeadline > 0,
+    mode: c.catchup === 'ALL' && c.startDeadline > 0 && c.window > 0,
   }
 }
 
