@@ -167,6 +167,8 @@ export const rulesSince = {
   manualRunsTakeContent: 17,
   /** Neither an occurrence nor a wait in the buffer ends a backfilled run (SCHEDULE-40). */
   backfilledRunsAreKept: 17,
+  /** Under SKIP and BUFFER_ONE, an occurrence goes before buffered backfilled runs (SCHEDULE-45). */
+  occurrencesOvertakeBackfills: 17,
 } as const
 
 /**

@@ -209,11 +209,11 @@ export class ScheduleModel {
           const running = this.delayed.filter((ms) => this.runs.some((one) => one.nominalMs === ms))
           const areTooLong = running.length > 0 && this.waiting('AFTER_REPAIRS').length > 0
           this.delayed = areTooLong ? [] : [...running, run.nominalMs]
-          this.addToBuffer({ ...run, kind: 'AFTER_REPAIRS' }, { max: 1, reason: 'OVERLAP' })
+          this.waitAlone({ ...run, kind: 'AFTER_REPAIRS' }, 'OVERLAP')
         } else this.skip(run.nominalMs, 'OVERLAP')
         return
       case 'BUFFER_ONE':
-        this.addToBuffer(run, { max: 1, reason: 'BUFFER_FULL' })
+        this.waitAlone(run, 'BUFFER_FULL')
         return
       case 'BUFFER_ALL': {
         const count = this.waiting(undefined).length + this.waiting('AFTER_REPAIRS').length
@@ -352,6 +352,19 @@ export class ScheduleModel {
     }
   }
 
+  /** Buffers a run in place of the last of its kind. An occurrence goes before backfilled runs. */
+  private waitAlone(run: Waiting, reason: SkipReason): void {
+    const isTooSlow =
+      this.waiting(run.kind).length > 0 && !this.runs.some(({ isBackfilled }) => isBackfilled)
+    this.addToBuffer(run, { max: 1, reason })
+    if (run.isOwn && !isTooSlow) this.moveBackfilledRunsBack()
+  }
+
+  private moveBackfilledRunsBack(): void {
+    const backfilled = this.waiting('BACKFILL')
+    this.buffer = [...this.buffer.filter((one) => !backfilled.includes(one)), ...backfilled]
+  }
+
   private waiting(kind: Waiting['kind']): Waiting[] {
     return this.buffer.filter((one) => one.kind === kind)
   }
@@ -403,8 +416,7 @@ export class ScheduleModel {
     if (how === 'CANCELLED' && isBusy && this.buffer.length > 0) this.stopping.push(run)
     const waitingCount = this.buffer.length - this.waiting('REDRIVEN').length
     if (run.isBackfilled === true && waitingCount > this.policy.bufferMax) {
-      const backfilled = this.waiting('BACKFILL')
-      this.buffer = [...this.buffer.filter((one) => !backfilled.includes(one)), ...backfilled]
+      this.moveBackfilledRunsBack()
     }
     if (how === 'COMPLETED' && run.isRedriven !== true) {
       this.failuresInRow = 0

@@ -6,14 +6,25 @@
 //       only if `limits.bufferedRunsMax` of them wait.
 //   SCHEDULE-40. The schedule's own occurrences never replace a backfilled run, and its time in the
 //       buffer does not count against its start deadline.
+//   SCHEDULE-45. Under SKIP and BUFFER_ONE, an occurrence goes before the buffered backfilled runs,
+//       unless the schedule's other runs are too slow by themselves.
 
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import type { RunSource, TaskRecord } from '../records/records.ts'
-import { type BufferedRun, isOwn, type ScheduleLife } from '../records/schedule-records.ts'
+import {
+  type BufferedRun,
+  isOwn,
+  lifeOf,
+  type ScheduleLife,
+  type ScheduleRecord,
+} from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
 import { bufferedBytes } from '../store/record-sizes.ts'
-import { hasFreeSlot } from './run-slots.ts'
+import { occurrenceKey } from './occurrence-name.ts'
+import { hasFreeSlot, updateScheduleLife } from './run-slots.ts'
+
+type RunReader = (nominalMs: number) => TaskRecord | undefined
 
 const isBackfilled = (run: BufferedRun): boolean => run.source === 'BACKFILL'
 
@@ -52,11 +63,12 @@ export function hasRoomForBackfill(life: ScheduleLife, overrideBytes: number): b
  * Returns whether a backfilled run is buffered or unfinished. `readRun` returns the task of an
  * unfinished run.
  */
-export function isBeingBackfilled(
-  { buffer, runs }: ScheduleLife,
-  readRun: (nominalMs: number) => TaskRecord | undefined,
-): boolean {
-  if (buffer.some(isBackfilled)) return true
+export function isBeingBackfilled(life: ScheduleLife, readRun: RunReader): boolean {
+  return life.buffer.some(isBackfilled) || hasBackfilledRun(life, readRun)
+}
+
+/** Returns whether a backfilled run holds one of the schedule's slots. */
+function hasBackfilledRun({ runs }: ScheduleLife, readRun: RunReader): boolean {
   return runs.some((nominalMs) => readRun(nominalMs)?.origin?.run?.source === 'BACKFILL')
 }
 
@@ -79,5 +91,28 @@ export function reorderAfterBackfilledRun({
   // has ended (SCHEDULE-16).
   const count = buffer.filter((run) => !run.isRedriven).length
   if (count <= policy.bufferMax || others.length >= limits.bufferedRunsMax) return buffer
-  return [...others, ...buffer.filter(isBackfilled)]
+  return putBackfilledRunsLast(buffer)
+}
+
+/**
+ * Reorders the buffer after an occurrence has entered it under SKIP or BUFFER_ONE (SCHEDULE-45).
+ * Behind several backfilled runs, it would be pushed out by the next occurrence, so it goes first.
+ * But if it has pushed one out although no backfilled run holds a slot, the regular runs outlast
+ * their period. It then stays behind, or the backfill would never get a turn.
+ */
+export function overtakeBackfilledRuns(
+  state: State,
+  schedule: ScheduleRecord,
+  before: ScheduleLife,
+): void {
+  const { buffer } = lifeOf(schedule)
+  if (!buffer.some(isBackfilled) || !isRuleActive(state, 'occurrencesOvertakeBackfills')) return
+  const hasPushedOut = buffer.length <= before.buffer.length
+  const readRun: RunReader = (ms) => state.tasks.read(occurrenceKey(schedule.key, ms))
+  if (hasPushedOut && !hasBackfilledRun(before, readRun)) return
+  updateScheduleLife(state, schedule, { buffer: putBackfilledRunsLast(buffer) })
+}
+
+function putBackfilledRunsLast(buffer: readonly BufferedRun[]): readonly BufferedRun[] {
+  return [...buffer.filter((run) => !isBackfilled(run)), ...buffer.filter(isBackfilled)]
 }

@@ -18,6 +18,7 @@ import {
   countBuffered,
   hasRoomForBackfill,
   isBeingBackfilled,
+  overtakeBackfilledRuns,
   reorderAfterBackfilledRun,
   restartsDeadline,
   sparesBackfilledRuns,
@@ -139,11 +140,10 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
       if (!waitsForRepairs(state, schedule, offer))
         return skipOffer(state, schedule, offer, 'OVERLAP')
       updateScheduleLife(state, schedule, listDelayedRun(life, nominalMs))
-      const waiting = { ...run, awaitsRepairs: true }
-      return buffer(state, schedule, { run: waiting, max: 1, reason: 'OVERLAP' })
+      return waitAlone(state, schedule, { ...run, awaitsRepairs: true }, 'OVERLAP')
     }
     case 'BUFFER_ONE':
-      return buffer(state, schedule, { run, max: 1, reason: 'BUFFER_FULL' })
+      return waitAlone(state, schedule, run, 'BUFFER_FULL')
     case 'BUFFER_ALL':
       return bufferIfRoom(state, schedule, run)
     case 'CANCEL_OTHER':
@@ -157,6 +157,19 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
       return startRun(state, schedule, run)
     }
   }
+}
+
+/** Buffers a run under a policy that lets only the newest wait. */
+function waitAlone(
+  state: State,
+  schedule: ScheduleRecord,
+  run: BufferedRun,
+  reason: SkipReason,
+): RunAnswer {
+  const before = lifeOf(schedule)
+  const answer = buffer(state, schedule, { run, max: 1, reason })
+  if (isOwn(run.source)) overtakeBackfilledRuns(state, schedule, before)
+  return answer
 }
 
 function awaitNextSlot(state: State, schedule: ScheduleRecord, run: BufferedRun): RunAnswer {

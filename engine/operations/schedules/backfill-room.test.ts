@@ -133,8 +133,41 @@ for (const overlap of ['SKIP', 'BUFFER_ONE', 'CANCEL_OTHER', 'TERMINATE_OTHER'])
     const { backfill, awaitEnd, pass, complete, listSkipped } = await setUp(t, latestLevel, more)
     assert.equal(await awaitEnd(await backfill(-3, -1)), 'SUCCEEDED 3 0 0')
     await pass(1)
-    assert.equal(await complete(4), overlap.endsWith('OTHER') ? '-3 1 -2 -1' : '-3 -2 -1 1')
+    assert.equal(await complete(4), '-3 1 -2 -1')
     assert.deepEqual(await listSkipped(), [])
+  })
+}
+
+for (const overlap of ['SKIP', 'BUFFER_ONE']) {
+  const more = { overlapPolicy: `OVERLAP_POLICY_${overlap}`, bufferLimit: 0 }
+
+  test(`backfilled runs that last a period each cost no occurrence under ${overlap} (SCHEDULE-45)`, async (t) => {
+    const { backfill, awaitEnd, pass, complete, listSkipped } = await setUp(t, latestLevel, more)
+    await awaitEnd(await backfill(-3, -1))
+    await pass(1)
+    assert.equal(await complete(1), '-3')
+    // The next occurrence meets the late run, and not a backfilled one.
+    await pass(1)
+    assert.equal(await complete(2), '1 2')
+    await pass(1)
+    assert.equal(await complete(3), '-2 3 -1')
+    assert.deepEqual(await listSkipped(), [])
+  })
+
+  test(`regular runs that are too slow for ${overlap} let a backfill go on (SCHEDULE-45)`, async (t) => {
+    const { backfill, awaitEnd, pass, complete } = await setUp(t, latestLevel, more)
+    await awaitEnd(await backfill(-2, -1))
+    await pass(1)
+    await complete(1)
+    await pass(2)
+    assert.equal(await complete(3), '1 -1 3')
+  })
+
+  test(`below level 17, an occurrence under ${overlap} waits for all backfilled runs`, async (t) => {
+    const { backfill, awaitEnd, pass, complete } = await setUp(t, 16, more)
+    await awaitEnd(await backfill(-2, -1))
+    await pass(1)
+    assert.equal(await complete(3), '-2 -1 1')
   })
 }
 
