@@ -34,3 +34,22 @@ test('a backfill charges the skipped months and no paid one, and refuses a new b
   await clock.advance('1h')
   assert.deepEqual(charged.slice(6), ['05-15'])
 })
+
+test('a billing day that moves to before the creation does not charge the first month again', async (t) => {
+  const kit = await testCluster({ startTime: '2030-04-10T00:00:00Z' })
+  t.after(() => kit.close())
+  const { client, clock } = kit
+  const charged: string[] = []
+  const charge = job('charge', {
+    run: (_, { task }) => void charged.push(task.nominalTime?.toISOString().slice(5, 10) ?? ''),
+  })
+  await kit.work(application({ name: 'shop', jobs: [charge] }))
+  await charge.schedule('ada', { monthly: { day: 15, at: '09:00' } })
+  await clock.advanceTo('2030-04-20T00:00:00Z')
+  await charge.schedule('ada', { monthly: { day: 1, at: '09:00' } })
+  const period = { from: '2030-03-01T00:00:00Z', until: '2030-04-20T00:00:00Z' }
+  await assert.rejects(client.schedules.backfill('ada', period), { code: 'BACKFILL_REFUSED' })
+  await client.schedules.backfill('ada', { ...period, until: '2030-04-01T00:00:00Z' })
+  await clock.advance('1h')
+  assert.deepEqual(charged, ['04-15', '03-01'])
+})

@@ -116,6 +116,39 @@ const repairActions: typeof actions = [
 /** Nor does it often fill a buffer with both regular and backfilled runs. */
 const backfillActions: typeof actions = [...repairActions, [3, backfill], [1, pause], [2, resume]]
 
+/** The same actions under the default policy let occurrences overtake backfilled runs. */
+const overtakingActions: typeof actions = [...backfillActions]
+
+/** The full mix rarely resumes a schedule after the backfilled runs of its pause were removed. */
+const pauseActions: typeof actions = [
+  ...runActions.filter(([, { name }]) => ['advanceRun', 'failRuns', 'cancel'].includes(name)),
+  [6, backfillPause],
+  [6, deleteEndedRuns],
+  [3, resume],
+  [6, passPeriod],
+]
+
+async function backfillPause(world: World): Promise<void> {
+  const { model, fixture, backfilled } = world
+  await fixture.schedules('PauseSchedule', { scheduleId })
+  model.pause(fixture.nowMs, 0)
+  const fromMs = fixture.nowMs + 1
+  await passTime(world, 2 * model.everyMs + 1)
+  const range = { startTime: at(fromMs), endTime: at(fixture.nowMs) }
+  const request = { scheduleId, ...range, maxPerSecond: 1_000 }
+  for (const timeMs of model.backfill(fromMs, fixture.nowMs, 'BUFFER_ALL').times) {
+    backfilled.add(timeMs)
+  }
+  await runOperation(fixture, 'ScheduleService/BackfillSchedule', request)
+}
+
+async function deleteEndedRuns({ model, fixture }: World): Promise<void> {
+  for (const nominalMs of [...model.ends.keys()]) {
+    await fixture.ask('TaskService/DeleteTask', { taskId: runId(nominalMs) })
+    model.forget(nominalMs)
+  }
+}
+
 async function pause({ prng, model, fixture }: World): Promise<void> {
   const { nowMs } = fixture
   const untilMs = prng.pick([0, nowMs + 50_000])
@@ -329,10 +362,19 @@ async function play(t: TestContext, seed: number, mix = actions): Promise<void> 
   const prng = createPrng(seed)
   const skipping = { overlap: 'SKIP', catchup: 'ONCE', runsMax: 0, pauseAfterFailures: 0 } as const
   const buffering = { overlap: 'BUFFER_ALL', bufferMax: 2, runsMax: 0 } as const
+  const catchingUp = {
+    ...skipping,
+    catchup: 'ALL',
+    catchupWindowMs: dayMs,
+    catchupRunsMax: 30,
+    bufferMax: 50,
+  } as const
   const policy = {
     ...policyOf(prng),
+    ...(mix === pauseActions && catchingUp),
     ...(mix === repairActions && skipping),
     ...(mix === backfillActions && buffering),
+    ...(mix === overtakingActions && { ...skipping, bufferMax: 50 }),
   }
   const everyMs = everyMsOf(prng)
   await fixture.schedules('CreateSchedule', { schedule: definitionOf(policy, everyMs) })
@@ -370,4 +412,8 @@ for (const seed of listSeeds(3)) {
 for (const seed of listSeeds(1)) {
   test(`a full buffer with backfilled runs is what the model says, seed ${seed}`, (t) =>
     play(t, seed, backfillActions))
+  test(`occurrences overtake backfilled runs as the model says, seed ${seed}`, (t) =>
+    play(t, seed, overtakingActions))
+  test(`a resume after a backfill is what the model says, seed ${seed}`, (t) =>
+    play(t, seed, pauseActions))
 }

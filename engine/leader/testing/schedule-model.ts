@@ -90,6 +90,8 @@ export class ScheduleModel {
       if (this.isExhausted || this.pausedAtMs !== undefined) return
       this.settledMs = timeMs
       if (this.isHeld && this.policy.catchup === 'ALL') this.heldUntilMs = timeMs
+      // A backfill has run this time during a pause, however that ended (OUTCOME-5).
+      if (this.removedRuns.has(timeMs)) continue
       if (this.isInPause(timeMs)) this.skip(timeMs, 'PAUSED')
       else if (timeMs >= Math.max(missedUntilMs, standInMs)) offer(timeMs)
       else {

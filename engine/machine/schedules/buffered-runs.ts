@@ -13,6 +13,7 @@ import { changeSchedule, insertTask, type State } from '../state.ts'
 import { bufferedBytes } from '../store/record-sizes.ts'
 import { buildInitialTask, plainTask } from '../tasks/task-rules.ts'
 import { wasPassedOver } from './describe-outcome.ts'
+import { noteIfEarly } from './early-runs.ts'
 import { removeTask } from '../tasks/remove-task.ts'
 
 interface Records {
@@ -106,12 +107,15 @@ export function storeIfBuffered(state: State, task: TaskRecord): TaskRecord {
   if (!isBufferedRun(task) || task.origin === undefined) return task
   const passedOver = state.tasks.read(task.key)
   if (passedOver !== undefined) removeTask(state, passedOver)
-  const schedule = state.schedules.read(task.origin.scheduleKey) as ScheduleRecord
+  const { scheduleKey, nominalMs, run } = task.origin
+  const schedule = state.schedules.read(scheduleKey) as ScheduleRecord
   changeSchedule(state, schedule, (s) => {
     const life = lifeOf(s)
     const { runs, cancelled } = life.counts
     s.firedCount += 1
-    s.life = { ...life, counts: { ...life.counts, runs: runs + 1, cancelled: cancelled + 1 } }
+    const counts = { ...life.counts, runs: runs + 1, cancelled: cancelled + 1 }
+    const early = run && noteIfEarly(state, life, { nominalMs, source: run.source })
+    s.life = { ...life, counts, ...early }
   })
   return insertTask(state, { ...task, extra: { ...plainTask, ...task.extra, slot: 'AWAITED' } })
 }

@@ -1,7 +1,10 @@
 // A backfill or a trigger can run a time that the schedule itself has not decided yet, for example
 // during a pause. The run's record then keeps the schedule from running or skipping that time. But a
 // pause can outlast the record, and a resume that catches up would charge the month again.
-//   OUTCOME-5. A schedule neither runs nor skips a single time whose success it remembers.
+//   OUTCOME-5. A schedule neither runs nor skips a single time whose run it remembers, however that
+//       run ended. Only a time that was passed over is still open.
+//   OUTCOME-6. A time whose early run may have been forgotten is skipped as PAUSED. That is the one
+//       reason which a backfill does not take for proof that the time has not run.
 // Reading the outcomes at every fire would slow a peak down, so the schedule's record says up to
 // which time that is necessary.
 
@@ -16,11 +19,11 @@ import {
 import type { State } from '../state.ts'
 import { readRememberedOutcomes } from './remembered-outcomes.ts'
 
-/** Returns the change that notes a starting run, if the schedule has yet to reach its time. */
+/** Returns the change that notes a run's new record, if the schedule has yet to reach its time. */
 export function noteIfEarly(
   state: State,
   { settledMs, lastEarlyRunMs = 0 }: ScheduleLife,
-  { nominalMs, source }: BufferedRun,
+  { nominalMs, source }: Pick<BufferedRun, 'nominalMs' | 'source'>,
 ): Partial<ScheduleLife> | undefined {
   if (isOwn(source) || nominalMs <= Math.max(settledMs, lastEarlyRunMs)) return undefined
   return isRuleActive(state, 'schedulesRememberOccurrences')
@@ -29,23 +32,43 @@ export function noteIfEarly(
 }
 
 /** Returns whether the step decides a time that may have run early. */
-export function meetsEarlyRuns({ life }: ScheduleRecord, step: ScheduleStep): boolean {
-  const lastMs = life?.lastEarlyRunMs
-  return lastMs !== undefined && step.items.some((item) => lastTimeOf(item) <= lastMs)
+export function meetsEarlyRuns({ life }: ScheduleRecord, { items }: ScheduleStep): boolean {
+  if (life === undefined) return false
+  const { lastEarlyRunMs: lastMs, counts } = life
+  if (lastMs !== undefined && items.some((item) => lastTimeOf(item) <= lastMs)) return true
+  // A run that started below feature level 17 was not noted, but may have left an outcome since.
+  return counts.runs > counts.ownRuns && items.some(isMissed)
 }
 
-/** Finds the step's items for single times that have succeeded, and whose records are gone. */
-export function findDoneItems(
+/**
+ * Finds the step's items for single times that have run early, or may have. Each maps to the skip
+ * that takes its place (OUTCOME-6), or to 'HAS_RUN' if it needs no record (OUTCOME-5).
+ */
+export function findEarlyItems(
   state: State,
   schedule: ScheduleRecord,
   step: ScheduleStep,
-): ReadonlySet<StepItem> | undefined {
-  if (!meetsEarlyRuns(schedule, step)) return undefined
-  const outcomes = readRememberedOutcomes(state, schedule)?.outcomes ?? []
-  const successes = outcomes.filter((one) => one.state === 'COMPLETED' || one.hasLateSuccess)
-  const times = new Set(successes.map(({ nominalMs }) => nominalMs))
-  const singles = step.items.filter((item) => item.type === 'run' || item.count === 1)
-  return new Set(singles.filter((item) => times.has(lastTimeOf(item))))
+): ReadonlyMap<StepItem, StepItem | 'HAS_RUN'> | undefined {
+  const remembered = meetsEarlyRuns(schedule, step) && readRememberedOutcomes(state, schedule)
+  if (!remembered) return undefined
+  const runs = remembered.outcomes.filter(({ isPassedOver }) => isPassedOver !== true)
+  const times = new Set(runs.map(({ nominalMs }) => nominalMs))
+  const early = new Map<StepItem, StepItem | 'HAS_RUN'>()
+  for (const item of step.items) {
+    if (item.type === 'skip' && item.count > 1) continue
+    const timeMs = lastTimeOf(item)
+    if (times.has(timeMs)) early.set(item, 'HAS_RUN')
+    // The schedule has not reached this time, so only early runs can have pushed its outcome out.
+    else if (timeMs < remembered.forgottenUntilMs && (item.type === 'run' || item.isMissed)) {
+      const span = { firstMs: timeMs, lastMs: timeMs, count: 1 }
+      early.set(item, { type: 'skip', ...span, reason: 'PAUSED', isMissed: false })
+    }
+  }
+  return early
+}
+
+function isMissed(item: StepItem): boolean {
+  return item.type === 'run' ? item.source === 'CATCHUP' : item.isMissed
 }
 
 function lastTimeOf(item: StepItem): number {

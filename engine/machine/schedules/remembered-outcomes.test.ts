@@ -221,7 +221,7 @@ test('a success prevails over later ends of its time, and an attempt over a skip
   assert.deepEqual(shard.recall(2_000, 3_000, 4_000), ['COMPLETED', 'COMPLETED', 'FAILED'])
 })
 
-test('a schedule does not run or skip a time that has succeeded early (OUTCOME-5)', () => {
+test('a schedule does not run or skip a time that has run early (OUTCOME-5)', () => {
   const shard = new Billing()
   shard.advance(5_000)
   for (const nominalMs of [4_000, 2_000]) shard.repeat(nominalMs, 'SUCCEEDED', 'BACKFILL')
@@ -229,10 +229,19 @@ test('a schedule does not run or skip a time that has succeeded early (OUTCOME-5
   shard.outlastRetention()
   shard.skip(2_000, 2_000)
   for (const nominalMs of [3_000, 4_000]) shard.fire(nominalMs)
-  assert.equal(shard.stateOf(idAt(3_000)), 'PENDING')
-  assert.equal(shard.shell.machine.taskCount, 1)
+  assert.equal(shard.shell.machine.taskCount, 0)
   const { lastNominalMs, life } = shard.schedule
   assert.deepEqual([lastNominalMs, life?.lastEarlyRunMs], [4_000, undefined])
+})
+
+test('a catch-up leaves out a time that ran early before the upgrade (OUTCOME-5)', () => {
+  const shard = new Billing(16)
+  shard.advance(5_000)
+  shard.repeat(2_000, 'SUCCEEDED', 'BACKFILL')
+  shard.apply({ type: 'RaiseLevel', level: 17 })
+  shard.outlastRetention()
+  shard.step([{ type: 'run', nominalMs: 2_000, fireAtMs: 2_000, source: 'CATCHUP' }], 2_000)
+  assert.equal(shard.shell.machine.taskCount, 0)
 })
 
 test('a run that was undeleted and redriven updates its outcome', () => {

@@ -39,7 +39,7 @@ import {
   updateJitteredRuns,
   withdrawJitteredRuns,
 } from './jittered-runs.ts'
-import { findDoneItems } from './early-runs.ts'
+import { findEarlyItems } from './early-runs.ts'
 import { appendPauseSpan } from './past-pauses.ts'
 import { forgetOutcomes } from './remembered-outcomes.ts'
 import { hasReplacedPayload, planRunUpdate } from './run-updates.ts'
@@ -119,7 +119,7 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
   if (step.hasNewZoneRules === true && lifeOf(schedule).startedTimes !== undefined) {
     updateScheduleLife(state, schedule, { startedTimes: undefined })
   }
-  const done = findDoneItems(state, schedule, step)
+  const earlyItems = findEarlyItems(state, schedule, step)
   for (const item of step.items) {
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs
@@ -127,9 +127,10 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
     if (item.type === 'run' && lifeOf(schedule).policy.retriesUntilNextRun === true) {
       noteFollowingRun(state, schedule, step, step.items.indexOf(item))
     }
-    if (done?.has(item) === true) continue
-    if (item.type === 'skip') skip(state, schedule, item)
-    else offerItem(state, schedule, item)
+    const decided = earlyItems?.get(item) ?? item
+    if (decided === 'HAS_RUN') continue
+    if (decided.type === 'skip') skip(state, schedule, decided)
+    else offerItem(state, schedule, decided)
     // The earlier run cannot start, so the pause is the cause of any overlap or full buffer.
     if (item.type === 'run' && step.areRunsPaused === true) attributeSkipsToPause(state)
     // Process ended runs after each item, so that the result does not depend on how the leader

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { startOperation } from '#engine/api/operations/operation-service'
-import { runOperation } from '#engine/api/testing/run-actions'
+import { runId, runOperation } from '#engine/api/testing/run-actions'
 import { createTestSchedule, minuteMs, type Page } from '#engine/api/testing/schedule-requests'
 import { latestLevel } from '#machine'
 import { scheduleId, setUp } from './testing/backfill-fixture.ts'
@@ -241,3 +241,64 @@ test('a backfill that 0.12.0 has stored runs unknown times under the policy of i
   )
   assert.equal(await awaitEnd(operation?.operationId ?? ''), 'SUCCEEDED 1 0 2')
 })
+
+test('a resume does not run a backfilled time that was cancelled in the buffer (OUTCOME-5)', async (t) => {
+  const catchup = { mode: 'CATCHUP_MODE_ALL' }
+  const scene = await start(t, latestLevel, { catchup })
+  const { node, call, startMs, pause, pass, backfill, awaitEnd, complete, remove, readLife } = scene
+  await pause()
+  await pass(2)
+  await node().pass(1)
+  await awaitEnd(await backfill(1, 2))
+  await call('TaskService/CancelTask', { taskId: runId(startMs + 2 * minuteMs) })
+  await complete(1)
+  await remove(2)
+  await call('ScheduleService/ResumeSchedule', { scheduleId, catchUp: true })
+  await node().lead()
+  assert.deepEqual(readLife().runs, [])
+})
+
+for (const mode of ['ALL', 'SKIP']) {
+  test(`after a catch-up with ${mode}, forgotten times of a pause stay unknown (OUTCOME-6)`, async (t) => {
+    const catchup = { mode: `CATCHUP_MODE_${mode}` }
+    const more = { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL', bufferLimit: 0, catchup }
+    const scene = await start(t, latestLevel, more)
+    const { node, call, pause, backfill, awaitEnd, readLife, listSkipped } = scene
+    await pause()
+    await node().pass(402 * minuteMs + 1)
+    await awaitEnd(await backfill(1, 402))
+    const filter = { scheduleId }
+    await runOperation(node(), 'OperationService/BulkCancelTasks', { filter })
+    await runOperation(node(), 'OperationService/BulkDeleteTasks', { filter })
+    // Up to 32 skips get a record each, which a backfill would trust more than a range.
+    const paths = ['catchup.window']
+    const window = { seconds: 400 * 60 + 30 }
+    if (mode === 'SKIP') {
+      const schedule = { scheduleId, catchup: { window } }
+      await call('ScheduleService/UpdateSchedule', { schedule, updateMask: { paths } })
+    }
+    await call('ScheduleService/ResumeSchedule', { scheduleId, catchUp: true })
+    await node().lead()
+    assert.equal(readLife().counts.runs, 402)
+    await assert.rejects(backfill(1, 1), refusal)
+    if (mode === 'ALL')
+      assert.deepEqual(await listSkipped(), ['2: SKIPPED PAUSED', '1: SKIPPED PAUSED'])
+  })
+}
+
+for (const [level, trace] of [
+  [16, 'record'],
+  [17, 'record'],
+  [17, 'outcome'],
+] as const) {
+  test(`at level ${level}, the ${trace} of a run at other times makes those before the creation unknown (SCHEDULE-44)`, async (t) => {
+    const { backfill, awaitEnd, complete, remove, changeTimes, dryRun } = await start(t, level)
+    await awaitEnd(await backfill(-3, -2))
+    await complete(2)
+    if (trace === 'outcome') for (const minute of [-3, -2]) await remove(minute)
+    assert.equal(await dryRun(-4, -2), '1, MISSED 1, HAS_RUN 2')
+    await changeTimes(61)
+    await assert.rejects(backfill(-4, -1), refusal)
+    assert.match(await dryRun(-4, -1, { force: true }), /^\d, MAY_HAVE_RUN \d$/)
+  })
+}

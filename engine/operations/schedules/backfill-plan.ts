@@ -80,7 +80,8 @@ export async function planPage(
   }
   const unexplained = withoutRun.filter((timeMs) => verdicts.get(timeMs) === 'UNKNOWN')
   const moveMs = isMoved ? computeMoveDaysMax(lifeOf(schedule)) * dayMs : 0
-  for (const timeMs of await history.findMissed(unexplained, moveMs)) verdicts.set(timeMs, 'MISSED')
+  for (const timeMs of await history.findMissed(unexplained, evaluator, moveMs))
+    verdicts.set(timeMs, 'MISSED')
   const judge = (nominalMs: number): JudgedTime => {
     // No other backfill has worked on this range since the count (SCHEDULE-43).
     const isOurs = isAccepted(nominalMs) && history.find(nominalMs)?.source === 'BACKFILL'

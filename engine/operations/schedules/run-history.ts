@@ -3,11 +3,14 @@
 // Below feature level 17 there are no outcomes, so every removed record counts as forgotten.
 //   SCHEDULE-41. The lack of a record never shows that a time was missed. That takes a record or an
 //       outcome which says so, or a time that the schedule has not reached or did not exist for.
+//   SCHEDULE-44. A time before the creation is unknown if a run at one of the schedule's former
+//       times may have covered its period.
 
 import { operationLimits } from '#engine/api/operations/operation-limits'
 import type { CallContext } from '#engine/api/request/context'
 import { deadlineOf, type Located, readShard } from '#engine/api/request/shard-calls'
 import type { TimesContext } from '#engine/api/schedules/schedule-calls'
+import type { Evaluator } from '#engine/schedule/index'
 import {
   hasForgotten,
   isOwn,
@@ -21,7 +24,7 @@ import {
   wasPassedOver,
 } from '#machine'
 
-/** If a schedule has more records than this, they are not compared with its counts of runs. */
+/** If a schedule has more records than this, we do not read them all, and assume the worst. */
 const auditedRecordsMax = 5_000
 
 export interface HistorySource {
@@ -36,6 +39,8 @@ export type Entry = Pick<
   OccurrenceOutcome,
   'source' | 'skipReason' | 'listedTimes' | 'isPassedOver'
 >
+
+type KnownRun = Entry & { readonly nominalMs: number }
 
 interface SkippedRange {
   readonly firstMs: number
@@ -100,11 +105,15 @@ export class RunHistory {
    * Takes loaded times that have no entry or only a skip, and returns those that certainly have not
    * run. A calendar may have moved a time's run back by up to `moveMs`.
    */
-  async findMissed(times: readonly number[], moveMs: number): Promise<Set<number>> {
+  async findMissed(
+    times: readonly number[],
+    evaluator: Evaluator,
+    moveMs: number,
+  ): Promise<Set<number>> {
     const { schedule } = this.#source
     const { settledMs, isExhausted } = lifeOf(schedule)
     const early = times.filter((timeMs) => timeMs <= schedule.createdAtMs)
-    const missed = new Set(early.length > 0 && (await this.#knowsAllRuns()) ? early : [])
+    const missed = new Set(await this.#findMissedBeforeCreation(early, evaluator))
     // A time that the schedule has not decided yet usually lies in a pause.
     const pendingAfterMs = isExhausted ? Infinity : Math.max(settledMs, schedule.createdAtMs)
     const isLeftOut = (timeMs: number): boolean =>
@@ -117,6 +126,46 @@ export class RunHistory {
       if (this.#isRemembered(timeMs - moveMs) || (await this.#knowsExtraRuns())) missed.add(timeMs)
     }
     return missed
+  }
+
+  /**
+   * Takes times before the creation, and returns those whose periods cannot have run (SCHEDULE-44).
+   * After a change of zone, for example, the months that were backfilled have other times.
+   */
+  async #findMissedBeforeCreation(times: number[], evaluator: Evaluator): Promise<number[]> {
+    if (times.length === 0 || !(await this.#knowsAllRuns())) return []
+    const { createdAtMs } = this.#source.schedule
+    const firstMs = evaluator.next(createdAtMs) ?? createdAtMs + 1
+    const runs = await this.#readRunsBefore(firstMs)
+    if (runs === undefined) return []
+    const atFormerTimes = runs.filter(
+      ({ nominalMs, listedTimes = [nominalMs] }) =>
+        !evaluator.occursAt(nominalMs) && !listedTimes.every((ms) => evaluator.isListed(ms)),
+    )
+    if (atFormerTimes.some(({ nominalMs }) => nominalMs <= createdAtMs)) return []
+    // A manual run just after the creation is a trial, and says nothing about the schedule's times.
+    if (atFormerTimes.every(({ source }) => source === 'MANUAL')) return times
+    // The schedule has run in the period that contains its creation.
+    return times.filter((timeMs) => (evaluator.next(timeMs) ?? Infinity) <= createdAtMs)
+  }
+
+  /** Reads the known runs of earlier times. Returns undefined if there are too many records. */
+  async #readRunsBefore(untilMs: number): Promise<KnownRun[] | undefined> {
+    const { context, name, schedule, call } = this.#source
+    // A run moves from the buffer to a record and then to an outcome, so this order misses none.
+    const runs: KnownRun[] = lifeOf(schedule).buffer.filter(({ isRedriven }) => !isRedriven)
+    let recordCount = 0
+    for await (const { tasks } of this.#scan(0, untilMs)) {
+      for (const task of tasks) {
+        const entry = toEntry(task)
+        if (entry && task.origin) runs.push({ ...entry, nominalMs: task.origin.nominalMs })
+      }
+      recordCount += tasks.length
+      if (recordCount > auditedRecordsMax) return undefined
+    }
+    const { remembered } = await readShard(context, name.shard, { outcomesOf: name.key }, call)
+    runs.push(...(remembered?.outcomes ?? []))
+    return runs.filter(({ nominalMs, isPassedOver }) => nominalMs < untilMs && !isPassedOver)
   }
 
   /** Returns whether a run at this time would have left an outcome that is still kept. */

@@ -271,8 +271,8 @@ export const scheduleRunMutants: readonly Mutant[] = [
     id: 'early-success-repeated',
     rule: 'OUTCOME-5',
     file: 'engine/machine/schedules/schedule-commands.ts',
-    find: 'if (done?.has(item) === true) continue',
-    replace: '',
+    find: 'earlyItems?.get(item) ?? item',
+    replace: 'item',
     effect: 'a resume runs a month again that was backfilled during the pause',
   },
 ]
