@@ -84,8 +84,8 @@ export interface FieldRow extends Group {
   /** Marks a limit for which 0 means unlimited. schedctl says so, as users may expect a stop. */
   readonly isLimit?: true
   /**
-   * For a list: the option by which an update of schedctl adds entries, without dashes. It may be
-   * the field's own. The field also gets `--remove-…` (cli/options/list-edits.ts).
+   * For a list: the option by which an update of schedctl adds entries, without dashes. The
+   * field also gets `--remove-…` (cli/options/list-edits.ts).
    */
   readonly addedBy?: string
   /** When the option accepts an empty string. By default never: a shell variable may be unset. */

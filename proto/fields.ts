@@ -386,7 +386,7 @@ export const fieldRows: FieldTable = {
       label: 'Except by cron', hint: '* * 25 12 *', section: 'times',
     },
     excludeTimes: {
-      flag: '--exclude-time <time>', syntax: 'timesOrDates', addedBy: 'exclude-time',
+      flag: '--exclude-time <time>', syntax: 'timesOrDates', addedBy: 'add-exclude-time',
       help: 'a single time to exclude, or a date for that whole day',
       label: 'Except at', section: 'times',
     },

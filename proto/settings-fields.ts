@@ -55,17 +55,17 @@ export const settingsRows = {
     calendarId: id,
     description,
     days: {
-      flag: '--day <YYYY-MM-DD[=name]>', help: 'a single day', syntax: 'days', addedBy: 'day',
+      flag: '--day <YYYY-MM-DD[=name]>', help: 'a single day', syntax: 'days', addedBy: 'add-day',
       label: 'Days', hint: '2027-03-26 Good Friday',
     },
     annualDays: {
       flag: '--every-year <MM-DD>', help: 'a day of every year', syntax: 'words',
-      addedBy: 'every-year',
+      addedBy: 'add-every-year',
       label: 'Every year', hint: '01-01, 12-25',
     },
     weekdays: {
       flag: '--weekday <name>', help: 'days of the week, for example sat,sun', syntax: 'weekdays',
-      addedBy: 'weekday',
+      addedBy: 'add-weekday',
       label: 'Every week', hint: 'sat, sun',
     },
     ics: {

@@ -23,10 +23,10 @@ export const calendarCommands = [
     sampleOption: '--day',
     sampleClear: 'day,weekday',
     examples: [
-      'calendar update holidays --day "2028-04-14=Good Friday" --remove-day 2027-03-26',
-      'calendar update holidays --clear weekday --weekday fri,sat',
+      'calendar update holidays --add-day "2028-04-14=Good Friday" --remove-day 2027-03-26',
+      'calendar update holidays --weekday fri,sat',
     ],
-    notes: '--day, --every-year and --weekday add to their lists. With --clear they replace them.',
+    notes: '--day, --every-year and --weekday replace their lists. To keep the rest, use --add-….',
   }),
   command({
     usage: 'refresh <id>',

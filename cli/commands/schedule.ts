@@ -85,7 +85,7 @@ export const scheduleCommands = [
     options: updateOptions,
     examples: [
       'schedule update report --cron "0 10 * * 1-5" --clear end',
-      'schedule update report --exclude-time 2027-12-24 --end 2028-03-31',
+      'schedule update report --add-exclude-time 2027-12-24 --end 2028-03-31',
     ],
     notes:
       '--cron, --every and --rrule replace the timing. If it has several kinds, give or clear each.',
@@ -180,7 +180,7 @@ async function update(
   const { schedule: changes, paths: set } = await parseScheduleOptions(options)
   const edits = parseListEdits(timesFields, options)
   const named = [...new Set([...set, ...edits.map(({ path }) => path)])]
-  const clearable = { of: 'a schedule', paths: pathsOfOptions, adding: ['exclude-time'] }
+  const clearable = { of: 'a schedule', paths: pathsOfOptions }
   const paths = addClearedPaths(named, options.clear, clearable)
   assertChanges(paths, '--every 10m or --clear end')
   const times = {

@@ -124,8 +124,7 @@ export class StandardCommands<Name extends ResourceName> {
           readDefinition(this.name, options))
         const edits = parseListEdits(mutable, options)
         const set = [...new Set([...given.paths, ...edits.map(({ path }) => path)])]
-        const adding = mutable.map(({ addedBy }) => addedBy)
-        const clearable = { of: `a ${noun}`, paths: listClearablePaths(this.name), adding }
+        const clearable = { of: `a ${noun}`, paths: listClearablePaths(this.name) }
         const paths = addClearedPaths(set, options.clear, clearable)
         assertChanges(paths, spec.sampleOption)
         const change = { ...given.message, ...this.identify(session, id), etag: options.etag ?? '' }

@@ -8,7 +8,6 @@ export type OptionPaths = Readonly<Record<string, string>>
 interface Clearable {
   readonly of: string
   readonly paths: OptionPaths
-  readonly adding?: readonly (string | undefined)[]
 }
 
 export const clearOption = (example: string) => ({
@@ -21,14 +20,11 @@ export const listClearedOptions = (text = ''): string[] =>
     .map((name) => name.trim().replace(/^--/, ''))
     .filter(Boolean)
 
-/**
- * Returns the update mask, which has the paths in `set` and the paths that `--clear a,b` unsets.
- * An option in `adding` adds to a list, so with `--clear` it gives the whole list.
- */
+/** Returns the update mask, which has the paths in `set` and the paths that `--clear a,b` unsets. */
 export function addClearedPaths(
   set: readonly string[],
   text: string | undefined,
-  { of, paths, adding = [] }: Clearable,
+  { of, paths }: Clearable,
 ): string[] {
   const cleared = listClearedOptions(text).flatMap((name) => {
     const path = Object.hasOwn(paths, name) ? paths[name] : undefined
@@ -40,7 +36,6 @@ export function addClearedPaths(
       )
     }
     if (!set.includes(path)) return [path]
-    if (adding.includes(name)) return []
     throw new UsageError(
       `--clear: ${path} is given a value, too`,
       'an option either sets or clears',

@@ -28,12 +28,13 @@ export interface ListEdit {
   readonly removed: readonly Entry[]
 }
 
-/** Returns the options of an update that edit lists. They replace those with the same flags. */
+/** Returns the options of an update that edit lists, and says in the help which ones replace them. */
 export function listEditOptions(fields: readonly OfferedField[]): Record<string, OptionSpec> {
   const options = fields.flatMap(({ addedBy, option, flag, help }) => {
     if (addedBy === undefined) return []
     const value = flag.slice(flag.indexOf(' <'))
     return [
+      [flag, repeatable(`${help}; replaces the whole list`)],
       [`--${addedBy}${value}`, repeatable(`add ${help}`)],
       [`--remove-${option}${value.replace('[=name]', '')}`, repeatable(`remove ${help}`)],
     ] as const
@@ -41,10 +42,7 @@ export function listEditOptions(fields: readonly OfferedField[]): Record<string,
   return Object.fromEntries(options)
 }
 
-/**
- * Parses the edits. A list that the command replaces is not edited: `--clear day --day …` gives a
- * calendar exactly these days.
- */
+/** Parses the edits, and refuses those of a list that the command also replaces or clears. */
 export function parseListEdits(
   fields: readonly OfferedField[],
   options: Readonly<Record<string, unknown>>,
@@ -58,16 +56,14 @@ export function parseListEdits(
       return chooseReader(field)(texts as never, `--${name}`) as Entry[]
     }
     const [added, removed] = [read(addedBy), read(`remove-${option}`)]
-    const hasOwnAdd = addedBy !== option
-    const isReplaced = cleared.includes(option) || (hasOwnAdd && read(option).length > 0)
-    if (isReplaced && removed.length + (hasOwnAdd ? added.length : 0) > 0) {
+    if (added.length + removed.length === 0) return []
+    if (cleared.includes(option) || read(option).length > 0) {
       throw new UsageError(
         `the list of --${option} is both replaced and edited`,
         'a command either gives a whole list, or adds and removes entries',
         'drop one of the two',
       )
     }
-    if (isReplaced || added.length + removed.length === 0) return []
     return [{ field, path: snakeCase(field.path), added, removed }]
   })
 }

@@ -74,9 +74,8 @@ An error has three lines: what happened, why (with its [code](errors.md)), and w
 - **\`--data\`** takes text, \`@file\`, or \`-\` for stdin. JSON is sent as \`application/json\`,
   other text as UTF-8 \`text/plain\`. With \`--content-type\` the bytes are sent unchanged.
 - **An \`update\`** changes only the given fields. \`--label team-\` removes a label, and
-  \`--header "x-key:"\` a header. \`--day\`, \`--every-year\`, \`--weekday\`, \`--exclude-time\` and
-  \`--add-time\` add to their lists, and options such as \`--remove-day\` remove from them.
-  \`--clear day --day …\` replaces the list.
+  \`--header "x-key:"\` a header. A list option, such as \`--day\` or \`--exclude-time\`, gives the
+  whole list. \`--add-day\`, \`--remove-day\` and their like change single days and times.
 - **Filters** must all match; within a list, such as \`--status 429,5xx\`, any value may.
 
 ## In scripts

@@ -11,8 +11,6 @@ export interface Setting extends Field {
   readonly codec?: Codec
   /** The name of the equivalent schedctl option, without the leading dashes. */
   readonly option?: string
-  /** Whether that option adds to a list in an update, and replaces it only with `--clear`. */
-  readonly isAdding?: boolean
   /**
    * Whether the setting exists only in the form, for example to choose which other settings are
    * shown. It is not sent as a field.
@@ -153,10 +151,7 @@ export function buildSettingOptions(
     const words = written === '' ? [] : (codec.words?.(written, setting) ?? written)
     const removals = codec.removals?.(readFieldText(setting, before), written, setting) ?? []
     if (removals.length > 0) return { [option]: [words, removals].flat().map(String) }
-    if (written !== '') {
-      if (setting.isAdding && !onlyAppends(setting, before, [words].flat())) cleared.push(option)
-      return { [option]: words }
-    }
+    if (written !== '') return { [option]: words }
     if (codec.unset === undefined) cleared.push(option)
     return codec.unset?.(option) ?? {}
   })
@@ -165,9 +160,4 @@ export function buildSettingOptions(
     ...options,
     cleared.length > 0 && { clear: cleared.join() },
   ) as CommandOptions
-}
-
-function onlyAppends(setting: Setting, before: Values, words: readonly unknown[]): boolean {
-  const old = [setting.codec?.words?.(readFieldText(setting, before), setting) ?? []].flat()
-  return old.every((word, at) => word === words[at])
 }

@@ -94,7 +94,7 @@ function buildSetting(field: OfferedField): Setting {
   const setting = { name, label, hint, help, option, codec: chooseCodec(field), isHalf, isRequired }
   if (syntax !== undefined) {
     const look = type === 'Timestamp' && { hint: '2027-01-31 15:00', help: h(InZoneOrDay, {}) }
-    return { ...setting, ...syntaxes[syntax], ...look, isAdding: field.addedBy === option }
+    return { ...setting, ...syntaxes[syntax], ...look }
   }
   if (type === 'bool' || sets !== undefined) return { ...setting, type: 'checkbox' }
   if (type === 'enum' && !isList) return { ...setting, choices: listEnumChoices(field) }

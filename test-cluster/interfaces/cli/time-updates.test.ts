@@ -50,14 +50,14 @@ test("a date is a whole day of the schedule's zone, and exclusions add up", asyn
   await schedctl('schedule update b --start 2029-03-07 --end 11.03.2029 --exclude-time 2029-03-08')
   assert.equal((await schedules.get('b')).startTime?.toJSON(), '2029-03-06T23:00:00.000Z')
   for (const _ of ['first', 'repeat']) {
-    await schedctl('schedule update b --exclude-time 2029-03-09T12:00 --request-id r')
+    await schedctl('schedule update b --add-exclude-time 2029-03-09T12:00 --request-id r')
   }
   assert.equal(await listRuns('b'), '07T11,10T11,11T11')
   await schedctl('schedule update b --remove-exclude-time 2029-03-08')
   assert.equal(await listRuns('b'), '07T11,08T11,10T11,11T11')
   const mistyped = 'schedule update b --remove-exclude-time 2029-03-09T12:00Z'
   assert.match(await schedctl(mistyped, exitCodes.usage), /is not in the list/)
-  await schedctl('schedule update b --clear exclude-time --exclude-time 2029-03-07')
+  await schedctl('schedule update b --exclude-time 2029-03-07')
   assert.equal(await listRuns('b'), '08T11,09T11,10T11,11T11')
   assert.match(await schedctl('schedule get b'), /excluded:? +2029-03-07[^]*end:? +2029-03-11/)
   await schedctl('schedule update b --clear exclude-time,end')
@@ -82,20 +82,23 @@ test('a resource file takes dates too, and applying it again changes nothing', a
   assert.match(again.stderr, /^0 of 1 resources changed/)
 })
 
-test("a calendar's days are added and removed one by one, and replaced with --clear", async () => {
+test("a calendar's days are added and removed one by one, or replaced as a whole", async () => {
   const show = async (): Promise<unknown[]> => {
     const { days, annualDays, weekdays } = await calendars.get('h')
     return [days.map(({ date, name }) => `${date} ${name}`), annualDays, weekdays]
   }
   await schedctl('calendar create h --day 2026-04-03=Friday --every-year 12-25 --weekday sun')
-  const days = '--day 2028-04-14=Easter --day 2026-04-03'
-  const said = await schedctl(`calendar update h ${days} --every-year 01-01 --weekday sat,sun`)
+  const days = '--add-day 2028-04-14=Easter --add-day 2026-04-03'
+  const said = await schedctl(`calendar update h ${days} --add-every-year 01-01 --add-weekday sat,sun`)
   assert.doesNotMatch(said, /warning/)
   const both = ['2026-04-03 Friday', '2028-04-14 Easter']
   assert.deepEqual(await show(), [both, ['12-25', '01-01'], [7, 6]])
   const removals = '--remove-day 2026-04-03 --remove-every-year 12-25'
-  await schedctl(`calendar update h ${removals} --clear weekday --weekday fri`)
+  await schedctl(`calendar update h ${removals} --weekday fri`)
   assert.deepEqual(await show(), [['2028-04-14 Easter'], ['01-01'], [5]])
+  await schedctl('calendar update h --day 2029-01-02=New --every-year 05-01')
+  assert.deepEqual(await show(), [['2029-01-02 New'], ['05-01'], [5]])
+  await schedctl('calendar update h --day 2029-01-03 --add-day 2029-01-04', exitCodes.usage)
   await schedctl('calendar update h --clear day --remove-day 2028-04-14', exitCodes.usage)
 })
 
@@ -115,15 +118,15 @@ test('LIST-1: an edit that loses a race is made again on the new list', async ()
     UpdateSchedule: [lost, {}],
   }
   const lastSent = (): unknown => omitDefaults(node.calls.at(-1)?.request)
-  await run(['calendar', 'update', 'c', '--day', '2030-01-03'])
+  await run(['calendar', 'update', 'c', '--add-day', '2030-01-03'])
   const days = dates.map((date) => ({ date }))
   assert.partialDeepStrictEqual(lastSent(), { calendar: { etag: 'v2', days } })
-  await run(['schedule', 'update', 's', '--exclude-time', '2030-01-03'])
+  await run(['schedule', 'update', 's', '--add-exclude-time', '2030-01-03'])
   const spec = { excludeDates: dates }
   assert.partialDeepStrictEqual(lastSent(), { schedule: { etag: 'v2', spec } })
 
   node.calls.length = 0
-  const guarded = await run(['calendar', 'update', 'c', '--day', '2030-01-03', '--etag', 'v0'])
+  const guarded = await run(['calendar', 'update', 'c', '--add-day', '2030-01-03', '--etag', 'v0'])
   assert.notEqual(guarded.code, exitCodes.ok)
   assert.equal(node.calls.length, 2)
 })

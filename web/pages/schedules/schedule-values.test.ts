@@ -154,7 +154,7 @@ test('a date is sent and shown as a date, and its command replaces the excluded 
     schedule: { spec: { excludeTimes: ['2029-03-09'], endTime: '2029-03-11' } },
     updateMask: 'spec.excludeTimes,spec.excludeDates,spec.endTime,spec.endDate',
   })
-  const command = '--exclude-time 2029-03-09 --end 2029-03-11 --clear exclude-time'
+  const command = '--exclude-time 2029-03-09 --end 2029-03-11'
   assert.equal(edit(before, typed)[2], command)
 })
 
