@@ -20,8 +20,8 @@ export function parseRetryPolicy(
   const isCounted = attempts !== apiLimits.attemptsUnlimited
   const multiplier = policy.backoffMultiplier || apiLimits.backoffMultiplierDefault
   const minBackoffMs = durationMs(policy.minBackoff) ?? apiLimits.minBackoffMsDefault
-  const capMs = isCounted ? apiLimits.maxBackoffCountedMsDefault : apiLimits.maxBackoffMsDefault
-  const maxBackoffMs = durationMs(policy.maxBackoff) ?? Math.max(minBackoffMs, capMs)
+  const maxBackoffMs =
+    durationMs(policy.maxBackoff) ?? findDefaultMaxBackoffMs(minBackoffMs, isCounted)
   if (maxBackoffMs < minBackoffMs) v.add(`${field}.max_backoff`, 'must not be below min_backoff')
   return {
     maxAttempts: isCounted ? attempts : 0,
@@ -67,4 +67,36 @@ export function capRetryAgeAtNextRun(policy: RetryPolicy, timesMs: readonly numb
     if (beforeMs !== undefined) maxAgeMs = Math.min(maxAgeMs, timeMs - beforeMs)
   }
   return { ...policy, maxAgeMs: Math.max(maxAgeMs, apiLimits.retryAgeOfRunsMsMin) }
+}
+
+/**
+ * A task stores its policy with the defaults filled in, and two of those depend on other fields. If
+ * an edit kept them, the default age of 3 days would cut a new number of attempts short, and the
+ * default `max_backoff` would contradict a longer `min_backoff`. So we unset both, unless the edit
+ * gives them. A value that equals its default counts as one, unless it overrides an `inherited` one.
+ *
+ * `edited` must share the durations that it has kept with `stored`.
+ */
+export function unsetDerivedDefaults(
+  edited: WireRetryPolicy,
+  stored: WireRetryPolicy,
+  inherited?: WireRetryPolicy | null,
+): WireRetryPolicy {
+  const wasCounted = stored.maxAttempts !== apiLimits.attemptsUnlimited
+  const isKeptDefault = (field: 'maxAge' | 'maxBackoff', defaultMs: number): boolean =>
+    edited[field] === stored[field] &&
+    durationMs(stored[field]) === defaultMs &&
+    !inherited?.[field]
+  const becomesCounted = !wasCounted && (edited.maxAttempts ?? 0) > 0
+  const defaultMaxMs = findDefaultMaxBackoffMs(durationMs(stored.minBackoff) ?? 0, wasCounted)
+  return {
+    ...edited,
+    ...(becomesCounted && isKeptDefault('maxAge', apiLimits.retryAgeMsDefault) && { maxAge: null }),
+    ...(isKeptDefault('maxBackoff', defaultMaxMs) && { maxBackoff: null }),
+  }
+}
+
+function findDefaultMaxBackoffMs(minBackoffMs: number, isCounted: boolean): number {
+  const capMs = isCounted ? apiLimits.maxBackoffCountedMsDefault : apiLimits.maxBackoffMsDefault
+  return Math.max(minBackoffMs, capMs)
 }

@@ -10,7 +10,7 @@ import { retryToWire } from '#engine/shard/task-output'
 import type { TaskDefinition } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 import { checkDuration, hasBackoff } from '#engine/api/request/policy-input'
-import { parseRetryPolicy } from '#engine/api/request/retry-input'
+import { parseRetryPolicy, unsetDerivedDefaults } from '#engine/api/request/retry-input'
 
 export type PolicyChange = Pick<MessageOutputs['Task'], 'attemptTimeout' | 'retryPolicy'>
 
@@ -53,12 +53,12 @@ export function readPolicyChange({ details }: OperationRequest): PolicyChange {
   return apiCodec('Task').decode(details['policy'] as Uint8Array)
 }
 
-/** Applies a change that has already been validated. Whatever it leaves unset stays. */
+/** Applies a change that has already been validated. The settings that it leaves unset stay. */
 export function withPolicy(definition: TaskDefinition, change: PolicyChange): TaskDefinition {
   const attemptTimeoutMs = durationMs(change.attemptTimeout) ?? definition.attemptTimeoutMs
   if (!change.retryPolicy) return { ...definition, attemptTimeoutMs }
-  const current = retryToWire(definition, specToWire(definition.spec).retryPolicy)
-  const merged = editRetryPolicy(current ?? {}, change.retryPolicy)
+  const current = retryToWire(definition, specToWire(definition.spec).retryPolicy) ?? {}
+  const merged = unsetDerivedDefaults(editRetryPolicy(current, change.retryPolicy), current)
   const retryPolicy = reconcileBackoffs(merged, change.retryPolicy)
   const retry = parseRetryPolicy(retryPolicy, { violations: new Violations(), path: '', nowMs: 0 })
   // The spec holds the parts of the policy that the state machine does not read, such as its rules.

@@ -40,8 +40,9 @@ const current = definitionFrom({
   deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE',
   retryPolicy: {
     maxAttempts: -1,
-    maxAge: toDuration(259_200_000),
+    maxAge: toDuration(172_800_000),
     minBackoff: toDuration(250),
+    maxBackoff: toDuration(90_000),
     backoffMultiplier: 1.7,
     jitter: 0,
   },

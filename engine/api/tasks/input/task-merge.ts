@@ -7,6 +7,7 @@ import { splitSpec } from '#engine/shard/codec/spec-parts'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { listNamedFields, mergeMasked } from '#engine/api/request/field-mask'
+import { unsetDerivedDefaults } from '#engine/api/request/retry-input'
 import type { InputContext } from '#engine/api/request/validate'
 import { parseTaskDefinition, isPlain } from './task-input.ts'
 
@@ -44,6 +45,11 @@ export function mergeTask(
   if (!named.has('payload') && !named.has('contentType'))
     merged = { ...merged, contentType: splitSpec(before.spec).contentType }
   v.check()
+  if (named.has('retryPolicy') && merged.retryPolicy && current.retryPolicy) {
+    const inherited = options.inherit?.({ ...merged, retryPolicy: null }).retryPolicy
+    const retryPolicy = unsetDerivedDefaults(merged.retryPolicy, current.retryPolicy, inherited)
+    merged = { ...merged, retryPolicy }
+  }
   // A field that is named but unset reverts to the queue's value, as at creation.
   const full = Object.entries(options.inherit?.(merged) ?? merged)
   const whole = { ...merged, ...Object.fromEntries(full.filter(([field]) => named.has(field))) }
