@@ -25,7 +25,12 @@ export {
 } from './state-words.ts'
 export { type ResourceName, type ResourceNames, resources } from './resources.ts'
 export { separateDates } from './schedule-dates.ts'
-export { findTimingConflict, listReplacedTimingPaths, type TimingKind } from './schedule-timing.ts'
+export {
+  estimatePresent,
+  mayReplaceTiming,
+  planTimingChange,
+  type TimingKind,
+} from './schedule-timing.ts'
 export { fieldRows }
 
 export type DefinedMessage = keyof typeof fieldTypes

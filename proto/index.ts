@@ -14,10 +14,11 @@ export * from './read/index.ts'
 export { checkJsonBounds, checkWireBounds } from './request-bounds.ts'
 export { type ResourceName, type ResourceNames, resources } from './resources.ts'
 export * from './sched-v1.ts'
-export { separateDates } from './schedule-dates.ts'
+export { findEndOfDay, separateDates } from './schedule-dates.ts'
 export {
-  findTimingConflict,
-  listReplacedTimingPaths,
+  estimatePresent,
+  mayReplaceTiming,
+  planTimingChange,
   type TimingUpdate,
 } from './schedule-timing.ts'
 export {

@@ -333,9 +333,15 @@ function expandDates(type: protobuf.Type, given: Members, position: Position): M
   if (separated === json || Object.keys(json).length < Object.keys(given).length) return given
   const isMasked = (name: string): boolean => isSetByRequest(type, json, name, position)
   const hasMovedDays = separated['excludeDates'] !== json['excludeDates']
+  const at = { ...position, path: joinPath(position.path, 'excludeTimes') }
   if (hasMovedDays && isMasked('excludeTimes') && !isMasked('excludeDates')) {
-    const at = { ...position, path: joinPath(position.path, 'excludeTimes') }
     addProblem(at, 'has whole days, which go to excludeDates', 'name that in the update mask too')
+  }
+  // A read returns the days in `excludeDates`, so a caller who appends a day to the `excludeTimes`
+  // that it has read would replace the earlier days without having seen them.
+  if (hasMovedDays && position.maskPaths?.length === 0 && !json['excludeDates']) {
+    const advice = 'give excludeDates too, with the days that stay, or as []'
+    addProblem(at, 'has whole days, which replace those in excludeDates', advice)
   }
   return separated
 }

@@ -223,7 +223,7 @@ test('a date is its whole day as an end or an exclusion, also after a change of 
   assert.equal(await listRuns(), '07T14,09T14,10T14')
   await update({ spec: { timeZone: 'Europe/Berlin' } })
   assert.equal(await listRuns(), '07T22,09T22,10T22')
-  await client.schedules.update(scheduleId, { endTime: '2029-03-11', excludeTimes: ['2029-03-09'] })
+  await client.schedules.update(scheduleId, { endTime: '2029-03-11', excludeDates: ['2029-03-09'] })
   assert.equal(await listRuns(), '07T22,08T22,10T22,11T22')
 
   const excluded = { spec: { excludeTimes: ['2029-03-07'] } }
@@ -245,4 +245,79 @@ test("the Node client's updates keep the other fields of a policy, and {} resets
   await namespaces.create('n', { quotas: { maxQueues: 9, maxSchedules: 8 } })
   const { quotas } = await namespaces.update('n', { quotas: { maxQueues: 7 } })
   assert.partialDeepStrictEqual(quotas, { maxQueues: 7, maxSchedules: 8 })
+})
+
+test('UPDATE-2: over REST, false, 0 and an empty list are changes', async () => {
+  const queues = 'namespaces/default/queues'
+  const stored = { deadLetterPolicy: { disabled: true }, rateLimit, jitter }
+  await callRest('POST', queues, { queue: { queueId: 'zeros', ...stored } })
+  const queue = {
+    deadLetterPolicy: { disabled: false, maxCount: 500 },
+    rate_limit: { max_dispatches_per_second: 0, maxBurstSize: 0, maxConcurrentDispatches: 5 },
+    jitter: {},
+  }
+  const changed = (await callRest('PATCH', `${queues}/zeros`, { queue }))['queue'] as Json
+  assert.deepEqual(changed['deadLetterPolicy'], { maxCount: '500' })
+  assert.deepEqual(changed['rateLimit'], { maxConcurrentDispatches: 5 })
+  assert.equal((changed['jitter'] as Json | undefined)?.['max'], undefined)
+
+  const { update } = await createSchedule({ cron, timeZone, excludeTimes: times })
+  assert.deepEqual((await update({ spec: { cron, excludeTimes: [] } })).spec, { cron, timeZone })
+
+  const tasks = 'namespaces/default/tasks'
+  await callRest('POST', tasks, { task: { taskId: 'zeros', ...work, delay: '9000s' } })
+  // Generated clients send null or an empty list for what their caller has not set.
+  const task = { priority: 0, metadata: { a: 'b' }, labels: {}, retryPolicy: null }
+  const after = (await callRest('PATCH', `${tasks}/zeros`, { task }))['task'] as Json
+  assert.equal(after['priority'], undefined)
+  assert.partialDeepStrictEqual(after, { labels, retryPolicy })
+})
+
+test('over gRPC, a policy of only zero values is refused beside another change too', async () => {
+  const queue = { queueId: 'beside', rateLimit: { maxDispatchesPerSecond: 0 }, labels }
+  await callGrpc('CreateQueue', { queue: { ...queue, rateLimit } })
+  await assert.rejects(callGrpc('UpdateQueue', { queue }), /rate_limit has only zero values/)
+})
+
+test("the defaults of a task's retry policy follow an update, and its own values stay", async () => {
+  let count = 0
+  const change = async (task: Json, retryPolicy: Json, updateMask = '') => {
+    const taskId = `retry${(count += 1)}`
+    await callGrpc('CreateTask', { task: { taskId, target, delay: '9000s', ...task } })
+    const answer = await callGrpc('UpdateTask', { task: { taskId, retryPolicy }, updateMask })
+    const { maxAge, maxBackoff } = (answer['task'] as Json)['retryPolicy'] as Json
+    return [maxAge, maxBackoff]
+  }
+  const counted = { maxAttempts: 500 }
+  assert.deepEqual(await change({}, counted), [undefined, '3600s'])
+  assert.deepEqual(await change({}, counted, 'retryPolicy.maxAttempts'), [undefined, '3600s'])
+  assert.deepEqual(await change({}, { minBackoff: '7200s' }), ['259200s', '7200s'])
+  const own = { maxAge: '90000s', maxBackoff: '50s' }
+  assert.deepEqual(await change({ retryPolicy: own }, counted), ['90000s', '50s'])
+  const likeDefaults = { maxAge: '259200s', maxBackoff: '600s' }
+  assert.deepEqual(await change({}, { ...counted, ...likeDefaults }), ['259200s', '600s'])
+  await callGrpc('CreateQueue', { queue: { queueId: 'retry', retryPolicy: own } })
+  const overriding = { queue: 'retry', retryPolicy: likeDefaults }
+  assert.deepEqual(await change(overriding, counted), ['259200s', '600s'])
+})
+
+test('TIMING-1: single times that have passed are no kind of timing, and stay', async () => {
+  const passed = ['2020-01-01T05:00:00Z']
+  const { scheduleId, update } = await createSchedule({ intervals, times: passed, timeZone })
+  assert.deepEqual((await update({ spec: { cron } })).spec, { cron, times: passed, timeZone })
+  const changed = await client.schedules.update(scheduleId, { rrules: ['FREQ=DAILY'] })
+  assert.deepEqual([changed.cron.length, changed.times.length], [0, 1])
+  await assert.rejects(update({ spec: { times } }), /single times could be extra runs/)
+})
+
+test('a day among the excluded times does not drop the excluded days', async () => {
+  const [first, second] = ['2029-01-02', '2029-01-03']
+  const { scheduleId, update } = await createSchedule({ cron, excludeTimes: [first] })
+  const dropping = { excludeTimes: [second] }
+  await assert.rejects(update({ spec: dropping }), /give excludeDates too/)
+  await assert.rejects(client.schedules.update(scheduleId, dropping), /2029-01-02.*excludeDates/)
+  const both = await client.schedules.update(scheduleId, { ...dropping, excludeDates: [first] })
+  assert.deepEqual(both.excludeDates, [first, second])
+  const { spec } = await update({ spec: { ...dropping, excludeDates: [] } })
+  assert.deepEqual(spec['excludeDates'], [second])
 })

@@ -193,7 +193,7 @@ async function update(
   const readAndWrite = async () => {
     const mustRead = keepsSettings || needsStoredTimes(times)
     const stored = mustRead ? await findSchedule(session, scheduleId) : undefined
-    const { spec, paths: mask } = completeTimes(times, stored?.spec)
+    const { spec, paths: mask } = completeTimes(times, stored)
     if (keepsSettings) keepStoredSettings(changes, stored, options)
     const readEtag = edits.length > 0 && options.etag === undefined ? stored?.etag : undefined
     const request = {

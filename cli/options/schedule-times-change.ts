@@ -3,9 +3,10 @@
 
 import type { MessageOutputs, ScheduleSpec } from '#proto'
 import {
-  findTimingConflict,
-  listReplacedTimingPaths,
+  estimatePresent,
+  mayReplaceTiming,
   offeredFields,
+  planTimingChange,
   separateDates,
   type TimingKind,
 } from '#proto/fields'
@@ -28,18 +29,17 @@ export interface TimesChange {
 const namesExclusions = (paths: readonly string[]): boolean => paths.includes('spec.exclude_times')
 
 export const needsStoredTimes = (change: TimesChange): boolean =>
-  change.edits.length > 0 ||
-  namesExclusions(change.paths) ||
-  listReplacedTimingPaths(change).length > 0
+  change.edits.length > 0 || namesExclusions(change.paths) || mayReplaceTiming(change)
 
 /** Returns the spec and the mask to send. `stored` is undefined if there is no schedule yet. */
 export function completeTimes(
   change: TimesChange,
-  stored: MessageOutputs['ScheduleSpec'] | null | undefined,
+  stored: MessageOutputs['Schedule'] | undefined,
 ): { readonly spec: ScheduleSpec; readonly paths: string[] } {
-  const conflict = findTimingConflict(stored, change)
+  const nowMs = estimatePresent(stored, Date.now())
+  const { conflict, cleared } = planTimingChange(stored?.spec, change, nowMs)
   if (conflict !== undefined) throw buildConflictError(conflict.reason, conflict.unnamed)
-  const { times = [], excludeTimes = [], excludeDates = [] } = stored ?? {}
+  const { times = [], excludeTimes = [], excludeDates = [] } = stored?.spec ?? {}
   let { spec } = change
   for (const edit of change.edits) {
     const editList = (list: Parameters<typeof applyListEdit>[0]) =>
@@ -53,7 +53,7 @@ export function completeTimes(
   // A server of 0.12.0 does not know this path, so it is named only if there are such days.
   const hasDates = excludeDates.length > 0 || Boolean(spec.excludeDates?.length)
   const ofDates = hasDates && namesExclusions(change.paths) ? ['spec.exclude_dates'] : []
-  return { spec, paths: [...change.paths, ...listReplacedTimingPaths(change), ...ofDates] }
+  return { spec, paths: [...change.paths, ...cleared, ...ofDates] }
 }
 
 function buildConflictError(reason: string, unnamed: readonly TimingKind[]): UsageError {

@@ -54,6 +54,7 @@ from typing import Annotated, Any, Literal, TypedDict
 
 from schedd._content import decode_content
 from schedd._errors import SchedulerError
+from schedd._policy import Policy as _Policy
 '''
 
 DECODED = '''
@@ -173,7 +174,7 @@ def keep_field_order(message: str, json_names: list[str]) -> list[str]:
     a message must therefore not move the others.
     """
     source = (PACKAGE / "models.py").read_text()
-    body = re.search(rf"^class {message}:\n(.*?)\n\n\n", f"{source}\n\n", re.M | re.S)
+    body = re.search(rf"^class {message}(?:\(_Policy\))?:\n(.*?)\n\n\n", f"{source}\n\n", re.M | re.S)
     known = re.findall(r"^    (\w+): .* = ", body[1] if body else "", re.M)
     places = {attribute: place for place, attribute in enumerate(known)}
     return sorted(json_names, key=lambda one: places.get(to_attribute_name(one), len(known)))
@@ -210,7 +211,8 @@ class Models:
         is_filter = name in FILTERS
         text = f"class {name}(TypedDict, total=False):\n"
         if not is_filter:
-            text = f"@dataclass(frozen=True)\nclass {name}:\n"
+            base = "(_Policy)" if self.is_policy(name) else ""
+            text = f"@dataclass(frozen=True)\nclass {name}{base}:\n"
         text += self.docstring(name) + "\n"
         fields = self.types[name]["fields"]
         for json_name in keep_field_order(name, list(fields)):
@@ -220,6 +222,16 @@ class Models:
                 hint = f"{hint} | None = None" if default == "None" else f"{hint} = {default}"
             text += f"    {attribute}: {hint}\n{self.docstring(f'{name}.{json_name}')}"
         return text + (DECODED.format(CONTENT[name]) if name in CONTENT else "")
+
+    def is_policy(self, name: str) -> bool:
+        """Returns whether an update takes this message as a value, and merges its fields."""
+        return name not in ("Target", "ScheduleSpec", "TaskTemplate") and any(
+            spec["type"] == name
+            and spec.get("rule") != "repeated"
+            and spec.get("options", {}).get(BEHAVIOUR) not in ("OUTPUT_ONLY", "IMMUTABLE")
+            for owner in ("Task", "TaskTemplate", "Schedule", "Queue")
+            for spec in self.types[owner]["fields"].values()
+        )
 
     def hint_and_default(self, spec: dict[str, Any], module: str = "") -> tuple[str, str]:
         name = spec["type"]

@@ -3,13 +3,15 @@
 // polling.
 
 import { randomUUID } from 'node:crypto'
+import type { Schedule } from '../../proto/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 import type { NamespaceOptions, ReadOptions } from './client-types.ts'
 import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
 import { answered, SchedulerError } from '../base/errors.ts'
 import { type MethodName, methodOf, type RequestOf, type ResponseOf } from './methods.ts'
-import { assertFieldIsKnown, findNewField } from './new-fields.ts'
+import { keepsZone } from './end-dates.ts'
+import { adaptToLevel, findNewField } from './new-fields.ts'
 import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './options.ts'
 import { type Budget, leftMs, pause, Retries } from './call-retry-state.ts'
 import { extractWarnings } from '../base/warnings.ts'
@@ -51,13 +53,40 @@ export class Calls {
     request: RequestOf<M>,
     options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
-    const newField = findNewField(request as object)
-    if (newField !== undefined) {
-      assertFieldIsKnown(newField, (await this.call('GetShardMap', {}, options)).featureLevel)
-    }
-    const response = await this.withRetries(name, request, options)
+    const isNew = findNewField(request as object) !== undefined
+    const sent = isNew ? await this.adaptToCluster(name, request, options) : request
+    const response = await this.withRetries(name, sent, options)
     for (const warning of extractWarnings(response)) this.defaults.onWarning(warning)
     return response as ResponseOf<M>
+  }
+
+  /** Reads a schedule for an update, which itself reports or creates a missing schedule. */
+  async findSchedule(
+    name: RequestOf<'GetSchedule'>,
+    options: CallOptions,
+  ): Promise<Schedule | undefined> {
+    try {
+      return (await this.call('GetSchedule', name, options)).schedule ?? undefined
+    } catch (error) {
+      if (error instanceof SchedulerError && error.code === 'SCHEDULE_NOT_FOUND') return undefined
+      throw error
+    }
+  }
+
+  private async adaptToCluster(
+    name: MethodName,
+    request: object,
+    options: CallOptions,
+  ): Promise<object> {
+    const { featureLevel } = await this.call('GetShardMap', {}, options)
+    const isTooNew = featureLevel < (findNewField(request)?.featureLevel ?? 0)
+    if (!isTooNew || name !== 'UpdateSchedule' || !keepsZone(request)) {
+      return adaptToLevel(request, featureLevel)
+    }
+    const { namespace = '', scheduleId = '' } =
+      (request as RequestOf<'UpdateSchedule'>).schedule ?? {}
+    const stored = await this.findSchedule({ namespace, scheduleId }, options)
+    return adaptToLevel(request, featureLevel, stored?.spec?.timeZone)
   }
 
   private async withRetries(

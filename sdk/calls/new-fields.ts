@@ -4,6 +4,7 @@
 
 import type { ScheduleSpec, TaskFilter } from '../../proto/index.ts'
 import { SchedulerError } from '../base/errors.ts'
+import { replaceEndDates } from './end-dates.ts'
 
 interface Request {
   readonly filter?: TaskFilter | null
@@ -71,9 +72,25 @@ export function findNewField(request: object): NewField | undefined {
   return undefined
 }
 
-export function assertFieldIsKnown(field: NewField, clusterLevel: number): void {
-  if (clusterLevel >= field.featureLevel) return
+/** What a caller can write instead of a field while the cluster does not know it. */
+const alternatives: Readonly<Record<string, string>> = {
+  'spec.end_date': 'write a valid zone and a time, such as 2029-03-10T23:59:59+01:00',
+  'spec.exclude_dates': "exclude each of that day's times, or use a calendar",
+}
+
+/** Returns the request in a form that the cluster understands, and throws if there is none. */
+export function adaptToLevel<R extends object>(
+  request: R,
+  clusterLevel: number,
+  storedZone?: string,
+): R {
+  const needed = findNewField(request)
+  if (needed === undefined || clusterLevel >= needed.featureLevel) return request
+  const adapted = replaceEndDates(request, storedZone)
+  const field = findNewField(adapted)
+  if (field === undefined || clusterLevel >= field.featureLevel) return adapted
   const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
-  const message = `${field.name} needs schedd ${field.version}: ${remedy}`
+  const meanwhile = field.name in alternatives ? `; until then, ${alternatives[field.name]}` : ''
+  const message = `${field.name} needs schedd ${field.version}: ${remedy}${meanwhile}`
   throw new SchedulerError('UPGRADE_NOT_FINALIZED', message, { tryAgain: 'no' })
 }

@@ -19,7 +19,7 @@ import {
   withRequestId,
 } from '../base/errors.ts'
 import { methodOf } from '../calls/methods.ts'
-import { assertFieldIsKnown, findNewField } from '../calls/new-fields.ts'
+import { adaptToLevel, findNewField } from '../calls/new-fields.ts'
 import { type Budget, leftMs } from '../calls/call-retry-state.ts'
 
 export interface NewSchedule {
@@ -146,18 +146,17 @@ export class ScheduleBatches {
 
   private async tryBatch(connection: Connection, batch: readonly Waiting[]) {
     const [{ schedule, allowExisting, budget, position }] = batch as [Waiting]
-    const request = {
+    let request = {
       namespace: schedule.namespace,
       schedules: batch.map((one) => one.schedule),
       requestIds: batch.map((one) => one.budget.requestId),
       returnSchedules: position === undefined,
       allowExisting,
     }
-    const newField = findNewField(request)
-    if (newField !== undefined) {
+    if (findNewField(request) !== undefined) {
       const { signal } = budget
       const read = { deadlineMs: Math.max(1, Math.ceil(leftMs(budget))), ...(signal && { signal }) }
-      assertFieldIsKnown(newField, (await this.calls.call('GetShardMap', {}, read)).featureLevel)
+      request = adaptToLevel(request, (await this.calls.call('GetShardMap', {}, read)).featureLevel)
     }
     const timeoutMs = Math.min(leftMs(budget), this.calls.defaults.attemptTimeoutMs)
     const options = { timeoutMs, signal: budget.signal, requestId: budget.requestId }

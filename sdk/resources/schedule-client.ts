@@ -1,10 +1,5 @@
 // `client.schedules`: one method for each call of ScheduleService.
 
-import {
-  findTimingConflict,
-  listReplacedTimingPaths,
-  type TimingUpdate,
-} from '../../proto/index.ts'
 import { checkScheduleFilter, type OwnOptions } from './bulk-checks.ts'
 import { type Calls, pages } from '../calls/calls.ts'
 import type {
@@ -44,6 +39,7 @@ import {
   wireScheduleOf,
   wireTimesOf,
 } from './schedule-codec.ts'
+import { completeTimesMask } from './schedule-times-update.ts'
 import type {
   BackfillOptions,
   BulkScheduleOptions,
@@ -244,14 +240,16 @@ export class ScheduleClient {
     options: UpdateScheduleOptions = {},
   ): Promise<Schedule> {
     const { schedule, paths } = wireScheduleChangesOf(changes)
-    paths.push(...(await this.planTiming(scheduleId, { spec: schedule.spec, paths }, options)))
+    const update = { spec: schedule.spec, paths, namesDates: changes.excludeDates !== undefined }
+    const read = () => this.calls.findSchedule(this.identifySchedule(scheduleId, options), options)
+    const updateMask = { paths: await completeTimesMask(update, read) }
     const named = {
       ...schedule,
       ...this.identifySchedule(scheduleId, options),
       etag: options.etag ?? '',
     }
     const { allowMissing = false, updatePendingTasks = false } = options
-    const request = { schedule: named, updateMask: { paths }, allowMissing, updatePendingTasks }
+    const request = { schedule: named, updateMask, allowMissing, updatePendingTasks }
     return scheduleOf(await this.calls.fetch('UpdateSchedule', 'schedule', request, options))
   }
 
@@ -399,28 +397,6 @@ export class ScheduleClient {
     const namespace = options.namespace ?? this.calls.namespace
     const request = { namespace, ...forecastQueryToWire(options) }
     return toForecast(await this.calls.call('GetForecast', request, options))
-  }
-
-  /** Returns the paths that clear the old timing, or throws if the intent is unclear (TIMING-1). */
-  private async planTiming(
-    scheduleId: string,
-    update: TimingUpdate,
-    options: UpdateScheduleOptions,
-  ): Promise<string[]> {
-    const replaced = listReplacedTimingPaths(update)
-    if (replaced.length === 0) return replaced
-    const request = this.identifySchedule(scheduleId, options)
-    const stored = await this.calls
-      .call('GetSchedule', request, options)
-      .catch((error: unknown) => {
-        // The update reports a missing schedule itself, or creates it.
-        if (error instanceof SchedulerError && error.code === 'SCHEDULE_NOT_FOUND') return undefined
-        throw error
-      })
-    const conflict = findTimingConflict(stored?.schedule?.spec, update)
-    if (conflict === undefined) return replaced
-    const advice = `give ${conflict.unnamed.join(' and ')} too, either as before or as []`
-    throw invalidArgument('changes', `are ambiguous, since ${conflict.reason}: ${advice}`)
   }
 
   private buildBulkRequest(

@@ -243,10 +243,18 @@ class LiveTest(unittest.TestCase):
         schedules.update("u", cron="0 23 * * *", times=extra)
         with self.assertRaisesRegex(SchedulerError, "several kinds .* give times too"):
             schedules.update("u", cron="@daily")
+        schedules.update("u", cron="@daily", times=[datetime(2020, 1, 1, tzinfo=UTC)])
+        changed = schedules.update("u", every=HOUR)
+        spec = changed.spec
+        self.assertEqual(spec and (len(spec.cron), len(spec.times)), (0, 1))
+        with self.assertRaisesRegex(SchedulerError, "2099-03-09: give exclude_dates too"):
+            schedules.update("u", exclude_times=[date(2099, 3, 8)])
         schedules.delete("u")
         queues.create("u", rate_limit=RateLimit(5, max_concurrent_dispatches=3))
         limit = queues.update("u", rate_limit=RateLimit(9)).rate_limit or RateLimit()
         self.assertEqual((limit.max_dispatches_per_second, limit.max_concurrent_dispatches), (9, 3))
+        limit = queues.update("u", rate_limit=RateLimit(0, max_concurrent_dispatches=5)).rate_limit
+        self.assertEqual(limit, RateLimit(max_concurrent_dispatches=5))
         queues.delete("u")
 
     def test_apply_clears_what_the_code_no_longer_says(self) -> None:

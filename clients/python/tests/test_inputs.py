@@ -12,8 +12,9 @@ from typing import Any
 
 from schedd import App, Client, SchedulerError, TlsFiles, Worker
 from schedd._content import RESULT_BYTES_MAX, encode_result
+from schedd._inputs import build_update_mask, encode_queue
 from schedd._wire import decode, encode
-from schedd.models import RetryPolicy, RetryRule, Task
+from schedd.models import DeadLetterPolicy, RateLimit, RetryPolicy, RetryRule, Task
 
 SEED = int(os.environ.get("SEED", "1"))
 
@@ -112,6 +113,15 @@ class ValueTest(unittest.TestCase):
             zone = timezone(timedelta(minutes=chance.randrange(-720, 720)))
             task = Task(delay=span, schedule_time=datetime(2030, 1, 1, tzinfo=zone) + span)
             self.assertEqual(decode(Task, encode(Task, task, "task")), task, f"SEED={SEED}")
+
+    def test_an_update_names_the_zero_values_that_were_given(self) -> None:
+        policy = DeadLetterPolicy(disabled=False, max_count=500)
+        for one in (policy, pickle.loads(pickle.dumps(policy))):
+            mask = build_update_mask(encode_queue({"dead_letter_policy": one}))
+            self.assertEqual(mask, "deadLetterPolicy.disabled,deadLetterPolicy.maxCount")
+        limits = {"rate_limit": RateLimit(0), "default_key_limit": RateLimit()}
+        mask = build_update_mask(encode_queue(limits))
+        self.assertEqual(mask, "rateLimit.maxDispatchesPerSecond,defaultKeyLimit")
 
     def test_a_newer_server_is_understood(self) -> None:
         answer = {

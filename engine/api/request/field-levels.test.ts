@@ -18,6 +18,7 @@ const since = new Map([
   ['Task.priority', 9],
   ['Task.retryPolicy.jitter', 10],
   ['Schedule.taskTemplate.concurrencyKey', 10],
+  ['Schedule.spec.endDate', 10],
   ['Queue.maxTasks', 10],
   ['Connection.tls', 10],
   ['CreateWebhookSecretRequest.secret', 10],
@@ -153,4 +154,12 @@ test("every field that the last release lacks has this build's level as `since`"
       .map(({ path }) => `${root}.${path} needs "since: ${commandLevel}" in its row`),
   )
   assert.deepEqual(wrong, [])
+})
+
+test('the refusal of an end date says what to write until the upgrade is finalized', async () => {
+  const request = { schedule: { spec: { endDate: '2029-03-10' } } }
+  await assert.rejects(send('ScheduleService/CreateSchedule', request), {
+    code: 'UPGRADE_NOT_FINALIZED',
+    message: /until then, give end_time with a time of day/,
+  })
 })

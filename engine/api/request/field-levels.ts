@@ -43,7 +43,7 @@ export function withFieldLevels(
       const type = internalRoot().lookupType(`sched.v1.${path.split('/')[1]}Request`)
       for (const { declared, given } of walkSetFields(type, request, { declared: '', given: '' })) {
         const level = since.get(declared)
-        if (level !== undefined) assertLevel(cluster.levels(), level, given)
+        if (level !== undefined) assertFieldLevel(cluster.levels(), level, { declared, given })
       }
       return await handler(request, call)
     }
@@ -54,6 +54,23 @@ export function withFieldLevels(
     return [path, (request, call) => (cluster.isUpgraded() ? handler : confirmed)(request, call)]
   })
   return Object.fromEntries(entries)
+}
+
+/** What a caller can write instead of a field until the cluster has reached its level. */
+const alternatives: Readonly<Record<string, string>> = {
+  endDate: 'give end_time with a time of day, such as 2029-03-10T23:59:59+01:00',
+  excludeDates: "exclude each of that day's times, or use a calendar",
+}
+
+function assertFieldLevel(known: KnownLevels, level: number, { declared, given }: Paths): void {
+  try {
+    assertLevel(known, level, given)
+  } catch (error) {
+    const alternative = alternatives[declared.split('.').at(-1) ?? '']
+    if (alternative === undefined || !(error instanceof SchedulerError)) throw error
+    const { code, message, metadata } = error
+    throw new SchedulerError(code, `${message}; until then, ${alternative}`, { metadata })
+  }
 }
 
 const levelErrors: ReadonlySet<string> = new Set(['UPGRADE_NOT_FINALIZED', 'NODE_TOO_OLD'])

@@ -2,21 +2,21 @@
 // Paths are in snake_case, as clients write them. The caller validates the result.
 //   UPDATE-1. An update without a mask leaves the settings that it did not send.
 
-import protobuf from 'protobufjs'
+import type protobuf from 'protobufjs'
 import type { Violations } from '#engine/kernel/violations'
 import {
   camelCase,
-  findTimingConflict,
   isFieldSet,
-  listReplacedTimingPaths,
   listSetFields,
   type MessageName,
   type MessageOutputs,
   messageType,
   mutableFields,
+  planTimingChange,
   snakeCase,
   withField,
 } from '#proto'
+import { listMergedFields, listSentZeros } from './sent-zeros.ts'
 
 type Message = Readonly<Record<string, unknown>>
 type ScheduleParts = Partial<Pick<MessageOutputs['Schedule'], 'spec'>>
@@ -28,6 +28,8 @@ export interface MaskedChange<M extends object> {
   readonly changes: object
   /** The paths to update. An empty mask selects every setting that `changes` has. */
   readonly mask: readonly string[]
+  /** For a schedule: the present, which tells whether its single times have passed. */
+  readonly nowMs?: number
 }
 
 /**
@@ -111,39 +113,38 @@ function findPathsToClear(paths: readonly string[], changes: Message): string[] 
   })
 }
 
+const toTopField = (path: string): string => camelCase(path.split('.')[0] ?? '')
+
 /** Lists the top-level fields that an update names, with or without a mask, in camel case. */
 export function listNamedFields({ message, mask, changes }: MaskedChange<object>): string[] {
-  if (mask.length > 0) return mask.map((path) => camelCase(path.split('.')[0] ?? ''))
-  const setFields = listSetFields(message, changes)
+  if (mask.length > 0) return mask.map(toTopField)
+  const setFields = [...listSetFields(message, changes), ...listSentZeros(changes).map(toTopField)]
   return changeableFields(message).filter((field) => setFields.includes(field))
 }
 
-/** Builds the mask of an update that has none (UPDATE-1, TIMING-1). */
+/** Builds the mask of an update that has none (UPDATE-1, UPDATE-2, TIMING-1). */
 function inferMask(v: Violations, change: MaskedChange<object>): string[] {
-  const { message, current, changes } = change
-  const { fields } = messageType(message)
-  const named = listNamedFields(change)
-  const paths = named.flatMap((name) =>
-    listSentPaths(fields[name] as protobuf.Field, changes as Message, current as Message),
-  )
-  // Zero cannot be told from "not sent". An update that has nothing else, such as `rate_limit` with
-  // a rate of 0, was meant to clear something, and must not succeed without doing so.
-  const meant =
-    paths.length > 0
-      ? undefined
-      : named.find((name) => hasSettings(fields[name] as protobuf.Field, current as Message))
-  if (meant !== undefined) {
-    const advice = 'to clear it or one of its fields, name that in update_mask'
-    v.add('update_mask', `is empty, and ${snakeCase(meant)} has only zero values: ${advice}`)
-  }
+  const { message, current, changes, nowMs = 0 } = change
+  const paths = listNamedFields(change).flatMap((name) => {
+    const field = messageType(message).fields[name] as protobuf.Field
+    const zeros = listSentZeros(changes).filter((path) => toTopField(path) === name)
+    const sent = [...listSentPaths(field, changes as Message, current as Message), ...zeros]
+    // Over gRPC, zero cannot be told from "not sent". A policy that has nothing else, such as
+    // `rate_limit` with a rate of 0, was meant to clear something, so we must not pass over it.
+    if (sent.length === 0 && hasSettings(field, current as Message)) {
+      const advice = 'to clear it or one of its fields, name that in update_mask'
+      v.add('update_mask', `is empty, and ${snakeCase(name)} has only zero values: ${advice}`)
+    }
+    return sent
+  })
   if (message !== 'Schedule') return paths
   const update = { spec: (changes as ScheduleParts).spec, paths }
-  const conflict = findTimingConflict((current as ScheduleParts).spec, update)
+  const { conflict, cleared } = planTimingChange((current as ScheduleParts).spec, update, nowMs)
   if (conflict !== undefined) {
     const advice = 'name the kinds to change or to clear in update_mask, as in "spec.cron"'
     v.add('schedule.spec', `${conflict.reason}: ${advice}`)
   }
-  return [...paths, ...listReplacedTimingPaths(update)]
+  return [...paths, ...cleared]
 }
 
 const hasSettings = (field: protobuf.Field, stored: Message): boolean =>
@@ -162,16 +163,4 @@ function listSentPaths(field: protobuf.Field, sent: Message, stored: Message): s
     .filter((part) => isFieldSet(part, sentPart))
     .flatMap((part) => listSentPaths(part, sentPart, storedPart))
     .map((below) => `${path}.${below}`)
-}
-
-/**
- * Returns the fields of a message whose settings merge one by one, such as a policy. Returns
- * undefined for a value that is replaced whole. Targets, and the oneofs of credentials and channels,
- * are such values: a new address must not inherit the headers or the secret of the old one.
- */
-function listMergedFields(field: protobuf.Field): protobuf.Field[] | undefined {
-  const { resolvedType: type, repeated, map, partOf } = field
-  if (!(type instanceof protobuf.Type) || repeated || map || partOf !== null) return undefined
-  const isWhole = type.name === 'Target' || type.fullName.startsWith('.google.')
-  return isWhole ? undefined : type.fieldsArray
 }

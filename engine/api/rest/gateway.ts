@@ -23,6 +23,7 @@ import { readText } from '#proto/text'
 import { readTraceHeaders } from '../request/caller-trace.ts'
 import type { CallContext, Proof } from '../request/context.ts'
 import { propertiesOf } from '../request/method-table.ts'
+import { noteSentZeros } from '../request/sent-zeros.ts'
 import { toRichStatus } from '../request/status.ts'
 import { refuseEmptyFilter } from './empty-filter.ts'
 import { openApiDocument, openApiPath } from './openapi.ts'
@@ -135,7 +136,8 @@ export class RestGateway {
         putAt(json, field, value)
       }
       if (propertiesOf(route.method).effect === 'bulkChange') refuseEmptyFilter(route.request, json)
-      return fromJson(route.request, json, { refuseWords: true })
+      const message = fromJson(route.request, json, { refuseWords: true })
+      return noteSentZeros(route.request, json, message)
     } catch (error) {
       const violations = error instanceof JsonProblems ? error.problems : []
       throw new SchedulerError('INVALID_ARGUMENT', (error as Error).message, { violations })

@@ -127,6 +127,7 @@ async function tryUpdate(
     current: toSubmittedSchedule(schedule),
     changes,
     mask: update.updateMask?.paths ?? [],
+    nowMs: context.clock.wallMs(),
   }
   const merged = keepInputForm(schedule, mergeMasked(v, { message: 'Schedule', ...change }))
   v.check()

@@ -43,6 +43,13 @@ test('TIMING-1: a new timing replaces the only kind, and is refused beside sever
   assert.equal(await listRuns('a', 3), '01T09,02T09,03T09')
 })
 
+test('TIMING-1: a single time that has passed does not stand in the way', async () => {
+  await schedctl('schedule create --id p --every 6h --time 2020-01-01T05:00Z --worker w')
+  await schedctl('schedule update p --cron 30_7_*_*_*')
+  assert.equal(await listRuns('p', 2), '01T07,02T07')
+  assert.equal((await schedules.get('p')).times.length, 1)
+})
+
 test("a date is a whole day of the schedule's zone, and exclusions add up", async () => {
   const times = '--cron 0_12_*_*_* --time-zone Europe/Berlin --start 2029-03-08T00:00'
   await schedctl(`schedule create --id b --worker w ${times} --end 2029-03-10`)
@@ -89,7 +96,9 @@ test("a calendar's days are added and removed one by one, or replaced as a whole
   }
   await schedctl('calendar create h --day 2026-04-03=Friday --every-year 12-25 --weekday sun')
   const days = '--add-day 2028-04-14=Easter --add-day 2026-04-03'
-  const said = await schedctl(`calendar update h ${days} --add-every-year 01-01 --add-weekday sat,sun`)
+  const said = await schedctl(
+    `calendar update h ${days} --add-every-year 01-01 --add-weekday sat,sun`,
+  )
   assert.doesNotMatch(said, /warning/)
   const both = ['2026-04-03 Friday', '2028-04-14 Easter']
   assert.deepEqual(await show(), [both, ['12-25', '01-01'], [7, 6]])
@@ -131,10 +140,18 @@ test('LIST-1: an edit that loses a race is made again on the new list', async ()
   assert.equal(node.calls.length, 2)
 })
 
-test('a date is not sent to a cluster that would drop it', async () => {
-  node.answers = { GetShardMap: { featureLevel: 16 }, GetSchedule: {}, UpdateSchedule: {} }
-  const { stderr } = await run(['schedule', 'update', 's', '--end', '2030-01-03'])
-  assert.match(stderr, /spec\.end_date needs schedd 0\.13\.0/)
+test('a cluster that would drop a date gets the end of that day, or nothing', async () => {
+  const GetSchedule = { schedule: { spec: { timeZone: 'Asia/Tokyo' } } }
+  node.answers = { GetShardMap: { featureLevel: 16 }, GetSchedule, UpdateSchedule: {} }
+  await run(['schedule', 'update', 's', '--end', '2030-01-03'])
+  const seconds = String(Date.parse('2030-01-03T23:59:59+09:00') / 1_000)
+  const sent = node.calls.at(-1)?.request as { schedule: { spec: object } }
+  assert.deepEqual(omitDefaults(sent.schedule.spec), {
+    endTime: { seconds, nanos: 999_000_000 },
+  })
+  node.calls.length = 0
+  const { stderr } = await run(['schedule', 'update', 's', '--exclude-time', '2030-01-03'])
+  assert.match(stderr, /spec\.exclude_dates needs schedd 0\.13\.0[^]*use a calendar/)
   assert.ok(node.calls.every(({ method }) => method !== 'UpdateSchedule'))
 })
 

@@ -1,8 +1,8 @@
 """Checks the keyword arguments that `_fields.py` declares, and converts them to the API's JSON."""
 
 import re
-from collections.abc import Iterator, Mapping
-from datetime import date, datetime, timedelta
+from collections.abc import Collection, Iterator, Mapping
+from datetime import UTC, date, datetime, timedelta
 from typing import Any
 
 from schedd import models
@@ -16,7 +16,16 @@ from schedd._fields import (
     TemplateFields,
     TimeFields,
 )
-from schedd._wire import Json, check_names, encode, encode_fields, resolve_hints, to_json_name
+from schedd._policy import PolicyJson
+from schedd._wire import (
+    Json,
+    check_names,
+    encode,
+    encode_fields,
+    parse_time,
+    resolve_hints,
+    to_json_name,
+)
 
 _JSON_SCALAR = re.compile(r'-?\d+(\.\d+)?([eE][+-]?\d+)?|true|false|null|".*"')
 
@@ -100,25 +109,47 @@ def is_date(value: object) -> bool:
     return isinstance(value, date) and not isinstance(value, datetime)
 
 
-def list_replaced_timing(spec: Json) -> list[str]:
-    """Lists the kinds of timing that an update clears, so that none runs beside its new timing."""
+def list_unnamed_timing(spec: Json) -> list[str]:
+    """Lists the kinds of timing that an update with a new timing leaves out."""
     if not any(spec.get(kind) for kind in _TIMING_KINDS):
         return []
     return [kind for kind in _TIMING_KINDS if kind not in spec]
 
 
-def check_timing(stored: Json, spec: Json) -> None:
-    """Refuses an update that may clear times which its caller wants to keep (TIMING-1)."""
-    kinds = [kind for kind in _TIMING_KINDS if stored.get(kind)]
-    unnamed = [_TIMING_KINDS[kind] for kind in list_replaced_timing(spec) if kind in kinds]
+def plan_timing_change(schedule: Json, spec: Json) -> list[str]:
+    """Lists the kinds of timing to clear, so that none runs beside the new timing (TIMING-1).
+
+    Refuses the update if its caller may want to keep one. Single times that have all passed stay.
+    """
+    stored = schedule.get("spec", {})
+    # Our clock may differ from the cluster's, so the next time is the better bound. No single time
+    # before it will run, unless a calendar has moved one.
+    upcoming = None if stored.get("calendars") else schedule.get("nextTimes")
+    now = parse_time(upcoming[0]) if upcoming else datetime.now(UTC)
+    times = stored.get("times", ())
+    passed = ["times"] if times and all(parse_time(one) < now for one in times) else []
+    kinds = [kind for kind in _TIMING_KINDS if stored.get(kind) and kind not in passed]
+    cleared = [kind for kind in list_unnamed_timing(spec) if kind not in passed]
+    unnamed = [_TIMING_KINDS[kind] for kind in cleared if kind in kinds]
     if unnamed and len(kinds) > 1:
         reason = "the schedule has several kinds of timing"
     elif unnamed and [kind for kind in _TIMING_KINDS if spec.get(kind)] == ["times"]:
         reason = "single times could be extra runs, or replace the recurring ones"
     else:
-        return
+        return cleared
     advice = f"give {' and '.join(unnamed)} too, either as before or as []"
     raise invalid_argument("changes", f"are ambiguous, since {reason}: {advice}")
+
+
+def check_kept_dates(stored: Json, moved: Collection[str]) -> None:
+    """Refuses dates in `exclude_times` that would replace other excluded days.
+
+    A read returns those in `exclude_dates`, so a caller who appends to `exclude_times` misses them.
+    """
+    if dropped := [one for one in stored.get("excludeDates", ()) if one not in moved]:
+        advice = "give exclude_dates too, with the days that stay, or as []"
+        problem = f"would replace the excluded day {dropped[0]}"
+        raise invalid_argument("exclude_times", f"{problem}: {advice}")
 
 
 def encode_schedule(fields: Mapping[str, Any]) -> Json:
@@ -147,8 +178,11 @@ def build_update_mask(json: Json) -> str:
 
 def _list_paths(json: Json) -> Iterator[str]:
     for key, value in json.items():
-        if value and isinstance(value, dict) and key not in _REPLACED_WHOLE:
-            yield from (f"{key}.{path}" for path in _list_paths(value))
+        # A weight is nothing without its key, so an empty key removes the fairness as a whole.
+        is_policy = isinstance(value, PolicyJson) and (key != "fairness" or bool(value))
+        parts = dict.fromkeys(value.given) | value if is_policy else value
+        if parts and isinstance(parts, dict) and key not in _REPLACED_WHOLE:
+            yield from (f"{key}.{path}" for path in _list_paths(parts))
         else:
             yield key
 

@@ -15,6 +15,7 @@ from decimal import Context, Decimal
 from typing import Annotated, Any, Union, cast, get_args, get_origin, get_type_hints
 
 from schedd._errors import SchedulerError, invalid_argument, parse_status
+from schedd._policy import Policy, PolicyJson
 
 Json = dict[str, Any]
 
@@ -81,7 +82,12 @@ def _encode_dataclass(shape: Any, value: object, name: str) -> Json:
         raise _wrong_type(name, f"a {shape.__name__}", value)
     unset = vars(shape())
     given = {key: getattr(value, key) for key in unset if getattr(value, key) != unset[key]}
-    return encode_fields(shape, given, f"{name}.")
+    json = encode_fields(shape, given, f"{name}.")
+    if not isinstance(value, Policy):
+        return json
+    policy = PolicyJson(json)
+    policy.given = tuple(map(to_json_name, value._given))
+    return policy
 
 
 def _encode_plain(hint: type, value: Any, name: str) -> Any:

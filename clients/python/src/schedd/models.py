@@ -8,6 +8,7 @@ from typing import Annotated, Any, Literal, TypedDict
 
 from schedd._content import decode_content
 from schedd._errors import SchedulerError
+from schedd._policy import Policy as _Policy
 
 
 HttpMethod = Annotated[Literal[
@@ -207,7 +208,7 @@ class RetryRule:
 
 
 @dataclass(frozen=True)
-class RetryPolicy:
+class RetryPolicy(_Policy):
     """When and how often a failed attempt is retried. The task fails as soon as it reaches either
     `max_attempts` or `max_age`."""
 
@@ -304,7 +305,7 @@ JitterMode = Annotated[Literal[
 
 
 @dataclass(frozen=True)
-class Jitter:
+class Jitter(_Policy):
     """A delay within a window, which spreads out tasks that would otherwise be due at the same
     moment."""
 
@@ -347,7 +348,7 @@ class Callback:
 
 
 @dataclass(frozen=True)
-class Fairness:
+class Fairness(_Policy):
     """Fair queuing: how keys share the capacity of a queue."""
 
     key: str = ""
@@ -970,7 +971,7 @@ CatchupMode = Annotated[Literal[
 
 
 @dataclass(frozen=True)
-class CatchupPolicy:
+class CatchupPolicy(_Policy):
     """What happens to occurrences that were missed."""
 
     mode: CatchupMode = "UNSPECIFIED"
@@ -990,7 +991,7 @@ class CatchupPolicy:
 
 
 @dataclass(frozen=True)
-class PausePolicy:
+class PausePolicy(_Policy):
     """When a schedule pauses by itself."""
 
     after_consecutive_failures: int = 0
@@ -1001,7 +1002,7 @@ class PausePolicy:
 
 
 @dataclass(frozen=True)
-class CompletionPolicy:
+class CompletionPolicy(_Policy):
     """What happens to a schedule that has ended."""
 
     delete_after: timedelta | None = None
@@ -1020,7 +1021,7 @@ class StateRetention:
 
 
 @dataclass(frozen=True)
-class RetentionPolicy:
+class RetentionPolicy(_Policy):
     """How long finished tasks are retained. When any bound is reached, the oldest are deleted
     first."""
 
@@ -1206,7 +1207,7 @@ class Schedule:
 
 
 @dataclass(frozen=True)
-class RateLimit:
+class RateLimit(_Policy):
     """How fast the tasks of a queue or of a key may start, in the whole cluster."""
 
     max_dispatches_per_second: float = 0.0
@@ -1227,7 +1228,7 @@ DeadLetterOverflow = Annotated[Literal[
 
 
 @dataclass(frozen=True)
-class DeadLetterPolicy:
+class DeadLetterPolicy(_Policy):
     """How a queue keeps its FAILED tasks."""
 
     retention: timedelta | None = None

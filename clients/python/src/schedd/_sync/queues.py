@@ -52,8 +52,7 @@ class Queues:
     ) -> Queue:
         """Changes the given fields, also inside limits and policies. None clears a field.
 
-        A policy's fields that have their default count as not given, so only `apply` can reset one
-        of them alone. `allow_missing` creates the queue.
+        `allow_missing` creates the queue.
         """
         queue = encode_queue(changes)
         mask = build_update_mask(queue)

@@ -13,11 +13,12 @@ from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
 from schedd._inputs import (
     build_update_mask,
-    check_timing,
+    check_kept_dates,
     encode_overrides,
     encode_schedule,
     encode_spec,
-    list_replaced_timing,
+    list_unnamed_timing,
+    plan_timing_change,
 )
 from schedd._results import CreatedSchedule, ScheduleBatchResult
 from schedd._retries import Call, escape_id
@@ -119,9 +120,13 @@ class Schedules:
         kinds, give each of them, or [] to remove it. `allow_missing` creates the schedule.
         """
         schedule = encode_schedule(changes)
-        if replaced := list_replaced_timing(schedule.get("spec", {})):
-            check_timing(self._read_spec(schedule_id), schedule["spec"])
-            schedule["spec"] |= dict.fromkeys(replaced)
+        spec = schedule.get("spec", {})
+        moved_dates = None if "exclude_dates" in changes else spec.get("excludeDates")
+        if moved_dates or list_unnamed_timing(spec):
+            stored = self._find(schedule_id)
+            if moved_dates:
+                check_kept_dates(stored.get("spec", {}), moved_dates)
+            spec |= dict.fromkeys(plan_timing_change(stored, spec))
         body = {
             "schedule": {**schedule, "etag": etag},
             "updateMask": build_update_mask(schedule),
@@ -270,16 +275,16 @@ class Schedules:
         answer = self._calls.call(Call("POST", path, body))
         return [decode(MatchingTime, one) for one in answer.get("times", ())]
 
-    def _read_spec(self, schedule_id: str) -> Json:
-        """Returns an empty spec for a missing schedule, which an update reports or creates."""
+    def _find(self, schedule_id: str) -> Json:
+        """Returns {} for a missing schedule, which an update reports or creates."""
         try:
             answer = self._calls.read(self._path(schedule_id))
         except SchedulerError as error:
             if error.code != "SCHEDULE_NOT_FOUND":
                 raise
             return {}
-        spec: Json = answer.get("schedule", {}).get("spec", {})
-        return spec
+        schedule: Json = answer.get("schedule", {})
+        return schedule
 
     def _path(self, schedule_id: str) -> str:
         return self._calls.path(f"schedules/{escape_id('schedule_id', schedule_id)}")
