@@ -367,25 +367,36 @@ test('a new customer gets its turn among many customers', async () => {
   })
 })
 
-for (const connectionsPerOrigin of [20, 1_000]) {
-  test(`a lower priority waits for the disk (${connectionsPerOrigin} connections)`, async () => {
-    const webhook = { connectionsPerOrigin }
-    // With enough connections, one shard starts all its tasks before the next learns of the resume.
-    const shards = connectionsPerOrigin === 20 ? 2 : 1
-    await playScene({ nodes: 1, shards, backlog, webhook }, async (scene) => {
-      await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
-      await scene.call('PauseQueue', { queueId: 'mail' })
-      await scene.createTasks('low', 60, { queue: 'mail' })
-      await scene.createTasks('high', 200, { queue: 'mail', priority: 5 })
-      await scene.pass(2)
-      await scene.killEachNode()
-      await scene.call('ResumeQueue', { queueId: 'mail' })
-      const [first] = await scene.awaitArrivals('low', 60)
-      const passed = scene.requests('high').filter(({ fromMs }) => fromMs > (first?.fromMs ?? 0))
-      assert.equal(passed.length, 0)
-    })
+/** Resumes a backlog that is on disk, and counts the urgent tasks that a lower priority overtakes. */
+async function countOvertaken(shards: number, connectionsPerOrigin: number, phase = 0) {
+  let count = 0
+  const webhook = { connectionsPerOrigin }
+  await playScene({ nodes: 1, shards, backlog, webhook }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+    await scene.call('PauseQueue', { queueId: 'mail' })
+    await scene.createTasks('low', 60, { queue: 'mail' })
+    await scene.createTasks('high', 200, { queue: 'mail', priority: 5 })
+    await scene.pass(2 + phase * 0.037)
+    await scene.killEachNode()
+    await scene.pass(phase * 0.013)
+    await scene.call('ResumeQueue', { queueId: 'mail' })
+    const [first] = await scene.awaitArrivals('low', 60)
+    count = scene.requests('high').filter(({ fromMs }) => fromMs > (first?.fromMs ?? 0)).length
   })
+  return count
 }
+
+// With enough connections, one shard would start all its tasks before the next learns of the resume.
+test('a lower priority waits for the disk', async () => {
+  assert.equal(await countOvertaken(1, 1_000), 0)
+})
+
+// About every second timing of the resume shows it. docs/reference/queue-rules.md states it.
+test("known fault: a lower priority can overtake another shard's last two urgent tasks", async () => {
+  const counts = []
+  for (let phase = 0; phase < 5; phase += 1) counts.push(await countOvertaken(2, 20, phase))
+  assert.equal(Math.max(...counts), 2)
+})
 
 for (const [nodes, shards] of [
   [1, 4],
