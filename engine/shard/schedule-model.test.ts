@@ -91,7 +91,7 @@ function timesEvery(everyMs: number): ScheduleTimes {
   return {
     evaluator,
     jitterMs: () => 0,
-    stored: undefined as never,
+    stored: { jitter: { maxMs: 0 } } as never,
     encodeTimes: () => specOf(everyMs),
   }
 }
