@@ -174,7 +174,8 @@ def keep_field_order(message: str, json_names: list[str]) -> list[str]:
     a message must therefore not move the others.
     """
     source = (PACKAGE / "models.py").read_text()
-    body = re.search(rf"^class {message}(?:\(_Policy\))?:\n(.*?)\n\n\n", f"{source}\n\n", re.M | re.S)
+    pattern = rf"^class {message}(?:\(_Policy\))?:\n(.*?)\n\n\n"
+    body = re.search(pattern, f"{source}\n\n", re.M | re.S)
     known = re.findall(r"^    (\w+): .* = ", body[1] if body else "", re.M)
     places = {attribute: place for place, attribute in enumerate(known)}
     return sorted(json_names, key=lambda one: places.get(to_attribute_name(one), len(known)))

@@ -5,16 +5,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
-import type { WireTask } from '#engine/kernel/wire-types'
 import { apiCodec } from '#proto'
 import { withPolicy } from './policy-change.ts'
 import { parseTaskDefinition } from './task-input.ts'
 
 const codec = apiCodec('Task')
-const received = (task: WireTask) => codec.decode(codec.encode(task))
+const received = (task: object) => codec.decode(codec.encode(task))
 
 test('a number of attempts removes the default age limit, and no other', () => {
-  const findMaxAgeMs = (own: WireTask): number => {
+  const findMaxAgeMs = (own: object): number => {
     const task = received({ target: { worker: { handler: 'w' } }, ...own })
     const before = parseTaskDefinition(task, { violations: new Violations(), path: '', nowMs: 0 })
     return withPolicy(before, received({ retryPolicy: { maxAttempts: 500 } })).retry.maxAgeMs
