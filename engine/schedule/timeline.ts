@@ -64,13 +64,7 @@ export class Timeline {
     this.evaluator = evaluator
     this.#from = from
     this.#shifts = shifts
-    const toStrand = (clock: RuleClock): Strand => {
-      // An update may rewrite a local time as another kind of rule, which then inherits its shift.
-      const shift = shifts.find((one) => one.clock === clock) ?? (shifts[0] as Shift)
-      const { settledMs, plannedMs } = clock === 'ELAPSED' ? from : shift
-      return new Strand(evaluator.restrictTo(clock), from, { clock, settledMs, plannedMs })
-    }
-    this.#strands = shifts.length === 0 ? noStrands : evaluator.clocks.map(toStrand)
+    this.#strands = shifts.length === 0 ? noStrands : createStrands(evaluator, from, shifts)
   }
 
   /** Returns the times of a definition that has no past. */
@@ -83,7 +77,7 @@ export class Timeline {
     // A leader looks at a schedule only at its planned time, so later times have not passed unseen.
     const passedMs = Math.max(settledMs, Math.min(nowMs, plannedMs - 1))
     const from = { settledMs, plannedMs, zoneOffsets, passedMs }
-    return new Timeline(evaluator, from, findShifts(evaluator, position))
+    return new Timeline(evaluator, from, zoneOffsets ? findShifts(evaluator, from) : noShifts)
   }
 
   /** Whether the position came with offsets. Otherwise a shift can only be inferred. */
@@ -103,12 +97,13 @@ export class Timeline {
 
   /** The earliest instant that the planned time has on any clock, or Infinity without a shift. */
   get shiftedFromMs(): number {
+    if (!this.isShifted) return Infinity
     return Math.min(...this.#strands.map(({ shift }) => shift.plannedMs))
   }
 
   /** The instant that the planned occurrence has under today's rules. */
   get plannedMs(): number {
-    return this.#findOccurrence('plannedMs')
+    return this.isShifted ? this.#findOccurrence('plannedMs') : this.#from.plannedMs
   }
 
   /** The same for the occurrence at the settled time, if there was one. */
@@ -130,13 +125,7 @@ export class Timeline {
 
   /** Finds the first undecided time after `afterMs`, at the instant at which it is to run. */
   search(afterMs: number): Search {
-    if (!this.isShifted) return this.evaluator.search(afterMs)
-    // A search that gave up wins if it did not get as far as the time that another has found.
-    const reach = ({ timeMs, isComplete, searchedMs }: Search): number =>
-      timeMs ?? (isComplete ? Infinity : searchedMs)
-    return this.#strands
-      .map((strand) => strand.search(afterMs))
-      .reduce((first, other) => (reach(other) < reach(first) ? other : first))
+    return this.isShifted ? searchStrands(this.#strands, afterMs) : this.evaluator.search(afterMs)
   }
 
   next(afterMs: number): number | undefined {
@@ -145,8 +134,7 @@ export class Timeline {
 
   /** Returns the time of the evaluator that a run at `timeMs` stands for. */
   undelay(timeMs: number): number {
-    const strand = this.#strands.find((one) => one.findDelayed(timeMs - 1) === timeMs)
-    return timeMs - (strand?.delayMs ?? 0)
+    return this.isShifted ? timeMs - findDelayMs(this.#strands, timeMs) : timeMs
   }
 
   /** Returns when the first run is to take place, if the evaluator has it at `timeMs`. */
@@ -181,6 +169,7 @@ export class Timeline {
 
   /** Returns the offsets to store with a position whose next time this timeline has found. */
   findOffsets(settledMs: number, nextMs: number): ZoneOffsets[] | undefined {
+    if (this.evaluator.localClocks.length === 0) return undefined
     return this.#buildOffsets(settledMs, nextMs, (strand) => strand.toOwnTime(nextMs))
   }
 
@@ -213,6 +202,27 @@ export class Timeline {
 
 const noShifts: readonly Shift[] = []
 const noStrands: readonly Strand[] = []
+
+function createStrands(evaluator: Evaluator, from: Viewpoint, shifts: readonly Shift[]): Strand[] {
+  return evaluator.clocks.map((clock) => {
+    // An update may rewrite a local time as another kind of rule, which then inherits its shift.
+    const shift = shifts.find((one) => one.clock === clock) ?? (shifts[0] as Shift)
+    const { settledMs, plannedMs } = clock === 'ELAPSED' ? from : shift
+    return new Strand(evaluator.restrictTo(clock), from, { clock, settledMs, plannedMs })
+  })
+}
+
+function searchStrands(strands: readonly Strand[], afterMs: number): Search {
+  // A search that gave up wins if it did not get as far as the time that another has found.
+  const reach = ({ timeMs, isComplete, searchedMs }: Search): number =>
+    timeMs ?? (isComplete ? Infinity : searchedMs)
+  return strands
+    .map((strand) => strand.search(afterMs))
+    .reduce((first, other) => (reach(other) < reach(first) ? other : first))
+}
+
+const findDelayMs = (strands: readonly Strand[], timeMs: number): number =>
+  strands.find((one) => one.findDelayed(timeMs - 1) === timeMs)?.delayMs ?? 0
 
 /** Returns the shift of each local clock, or none if today's rules agree with all the offsets. */
 function findShifts(evaluator: Evaluator, position: Position): readonly Shift[] {
