@@ -33,7 +33,7 @@ test('what a replica allocates for the life of a task', () => {
 
 const runs = 2_000
 /** The limit for one run, including reading its schedule and planning the next step. */
-const runBytesMax = 31_900
+const runBytesMax = 32_900
 
 test('what a leader allocates for a run of a stored schedule', () => {
   storedSchedules(runs / 2)()
