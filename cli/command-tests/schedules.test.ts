@@ -322,7 +322,7 @@ describe('lists', () => {
     ]
     node.answers = { ListOccurrences: { tasks, incompleteBeforeTime: dueAt } }
     const ran = await run(['schedule', 'occurrences', 's', '--columns', 'why', '--no-headers'])
-    assert.deepEqual(lines(ran.stdout), ['PAUSED: on holiday', 'CardDeclined; record removed'])
+    assert.deepEqual(lines(ran.stdout), ['PAUSED: on holiday', 'CardDeclined; remembered outcome'])
     assert.match(ran.stderr, /^nothing is known of any other occurrences before 2027-01-31T09/)
   })
 })

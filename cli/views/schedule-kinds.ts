@@ -322,7 +322,7 @@ function explainOccurrence(task: Message<'Task'>): string {
     missed > 0 ? `${others} since ${text(task.firstMissedTime)}` : '',
     describeWait(task),
     (task.remembered && error.errorType) || formatAttemptError(error),
-    task.remembered && !task.skipReason ? 'record removed' : '',
+    task.remembered && !task.skipReason ? 'remembered outcome' : '',
   ]
   return parts.filter(Boolean).join('; ')
 }

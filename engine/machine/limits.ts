@@ -96,6 +96,8 @@ export const limits = {
    * number, the oldest two are merged.
    */
   pausesKeptMax: 16,
+  /** How many replaced reasons a pause stores. Beyond this number, the oldest two are forgotten. */
+  pauseReasonsKeptMax: 8,
   /** How many outcomes of removed runs a schedule remembers: 13 months of a daily schedule. */
   outcomesKeptMax: 400,
   /** A schedule's list of recent outcomes is full at a length between this and twice as much. */

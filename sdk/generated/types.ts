@@ -2133,9 +2133,9 @@ export interface Task extends Target {
   /** A summary of the job's steps. It is unset if the task has stored none. */
   readonly steps?: StepSummary | undefined
   /**
-   * True if this is only the outcome that a schedule remembers of a run whose record is gone. It
-   * says when and how the run ended, and has no target, payload, result or error message. Only
-   * ListOccurrences and ExplainTask return these.
+   * True if this is only the outcome that a schedule remembers of a run whose record is gone, or
+   * whose rerun has completed. It says when and how the run ended, and has no target, payload,
+   * result or error message. Only ListOccurrences and ExplainTask return these.
    */
   readonly remembered?: boolean
   /**

@@ -55,7 +55,7 @@ export interface Occurrence {
   readonly lastError?: AttemptError | undefined
   /** The reason of the pause that skipped the occurrence, if one was given. */
   readonly pauseReason?: string | undefined
-  /** True if the task's record is gone, so that `getTask` no longer finds it. */
+  /** True if this is only the outcome, because the task's record is gone or a rerun has completed. */
   readonly remembered?: boolean
 }
 

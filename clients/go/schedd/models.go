@@ -163,9 +163,9 @@ type Task struct {
 	Snoozed bool
 	// A summary of the job's steps. It is unset if the task has stored none.
 	Steps *StepSummary
-	// True if this is only the outcome that a schedule remembers of a run whose record is gone. It
-	// says when and how the run ended, and has no target, payload, result or error message. Only
-	// ListOccurrences and ExplainTask return these.
+	// True if this is only the outcome that a schedule remembers of a run whose record is gone, or
+	// whose rerun has completed. It says when and how the run ended, and has no target, payload,
+	// result or error message. Only ListOccurrences and ExplainTask return these.
 	Remembered bool
 	// The reason of the pause that skipped this occurrence, if one was given. It may be cut at 64
 	// characters.

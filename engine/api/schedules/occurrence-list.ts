@@ -2,17 +2,20 @@
 // sources are the records of runs, the buffered runs, the outcomes that the schedule remembers of
 // records that are gone, and the ranges of skipped times, which skipped-ranges.ts expands.
 //   SCHEDULE-9. Each occurrence is listed once. Its own record comes first, then its remembered
-//       outcome, and then a range. But a skip never hides a run of the same time.
+//       outcome, and then a range. But an ended record never hides a success of the same time, and
+//       a skip hides no attempt, so the list does not change when the record is removed.
 
 import { visibleState } from '#engine/shard/task-output'
 import {
+  describeOutcome,
+  hasEnded,
   lifeOf,
   type OccurrenceOutcome,
+  outranks,
   previewBufferedRun,
   type RememberedOutcomes,
   type ScheduleRecord,
   type TaskRecord,
-  wasPassedOver,
 } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import { deadlineOf, type Located } from '../request/shard-calls.ts'
@@ -97,7 +100,7 @@ async function scan(
   const { tasks, remembered, clockMs } = answer
   const schedule = answer.schedules[0]
   const outcomes = remembered?.outcomes ?? []
-  const found = collectSingles(schedule, tasks, outcomes)
+  const found = collectSingles(schedule, tasks, remembered)
   for (const nominalMs of found.keys()) if (nominalMs >= untilMs) found.delete(nominalMs)
 
   // Only the records were cut at `limit`. Older outcomes must wait for the next scan, because the
@@ -144,19 +147,18 @@ const isRange = (task: TaskRecord): boolean => task.origin?.run?.times !== undef
 function collectSingles(
   schedule: ScheduleRecord | undefined,
   tasks: readonly TaskRecord[],
-  outcomes: readonly OccurrenceOutcome[],
+  remembered: RememberedOutcomes | undefined,
 ): Map<number, Occurrence> {
   const singles = new Map<number, Occurrence>()
-  for (const outcome of outcomes) {
+  for (const outcome of remembered?.outcomes ?? []) {
     const { nominalMs, range } = outcome
     if (range === undefined) singles.set(nominalMs, { nominalMs, outcome })
   }
   for (const task of tasks) {
     const nominalMs = task.origin?.nominalMs ?? 0
-    // A forced repeat of a paid month may be skipped. The month was paid all the same.
-    const outcome = singles.get(nominalMs)?.outcome
-    const hidesRun = outcome !== undefined && outcome.isPassedOver !== true && wasPassedOver(task)
-    if (!isRange(task) && !hidesRun) singles.set(nominalMs, { nominalMs, task })
+    if (isRange(task)) continue
+    const outcome = remembered && findPrevailingOutcome(task, singles.get(nominalMs)?.outcome)
+    singles.set(nominalMs, outcome ? { nominalMs, outcome, outranked: task } : { nominalMs, task })
   }
   if (schedule === undefined) return singles
   for (const run of lifeOf(schedule).buffer) {
@@ -164,6 +166,21 @@ function collectSingles(
     if (!isRedriven) singles.set(nominalMs, { nominalMs, task: previewBufferedRun(schedule, run) })
   }
   return singles
+}
+
+/**
+ * Finds the outcome that says more of a time than its record does. For example, a skipped month was
+ * paid by a rerun, which has another id and leaves the month's record SKIPPED.
+ */
+function findPrevailingOutcome(
+  task: TaskRecord,
+  remembered: OccurrenceOutcome | undefined,
+): OccurrenceOutcome | undefined {
+  if (!hasEnded(task) || task.state === 'COMPLETED') return undefined
+  const own = describeOutcome(task)
+  // The record itself knows of a completed rerun, even of one from before the upgrade.
+  if (own.state === 'COMPLETED') return remembered?.state === 'COMPLETED' ? remembered : own
+  return remembered && outranks(remembered, own) ? remembered : undefined
 }
 
 /**

@@ -19,10 +19,16 @@ import type { Occurrence } from './skipped-ranges.ts'
 
 export function explainOccurrence(
   schedule: ScheduleRecord,
-  { nominalMs, task, outcome }: Occurrence,
+  occurrence: Occurrence,
   remembered: RememberedOutcomes | undefined,
 ): Explanation {
-  if (outcome !== undefined) return explainOutcome(schedule, outcome)
+  if (occurrence.outcome !== undefined) {
+    const { outcome, outranked } = occurrence
+    if (outranked === undefined || !outcome.isRerun) return explainOutcome(schedule, outcome)
+    const message = `a rerun of it completed; before that, ${explainTask(outranked).message}`
+    return buildExplanation('RAN', message, outcome.endedAtMs)
+  }
+  const { nominalMs, task } = occurrence
   const waiting = lifeOf(schedule).buffer.find((run) => run.nominalMs === nominalMs)
   if (waiting?.awaitsRepairs === true) {
     const why = 'it waits for a redriven or backfilled run to end, or for a run that one delayed'
@@ -37,7 +43,7 @@ export function explainOccurrence(
   )
   const explanation = explainTask(task)
   if (success === undefined || task.state === 'COMPLETED') return explanation
-  // A dead letter stays after its rerun, and a forced repeat replaces no success.
+  // The task has not ended, as after a redrive, and cannot undo the success of its time.
   const other = success.isRerun ? 'a rerun of it' : 'an earlier run for this time'
   const message = `${explanation.message}; ${other} completed at ${iso(success.endedAtMs)}`
   return { ...explanation, message }

@@ -27,8 +27,8 @@ export const occurrenceMethods: ScheduleMethods = {
     const states = request.states.map((state) => state.replace('TASK_STATE_', ''))
     const query = { name, fromMs, untilMs, pageSize, states, stale: isStale(request) }
     const page = await readOccurrences(context, query, call)
-    // An empty list would tell the caller that a misspelt customer was never charged.
-    if (!page.isFound && pageToken === '') throw notFound(name.key)
+    // A deleted schedule may have records beyond an upper bound, so only a list without one can tell.
+    if (!page.isFound && untilMs === lastMs) throw notFound(name.key)
     const { occurrences, nextMs, incompleteBeforeMs, clockMs } = page
     const view = { shard: name.shard, clockMs, full: request.view === 'VIEW_FULL' }
     const tasks = messagesThatFit('Task', occurrences, (one) =>

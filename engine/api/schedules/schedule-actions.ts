@@ -184,7 +184,7 @@ function runExistsError({ key }: ReadSchedule, nominalMs: number): SchedulerErro
   const task = idOf(occurrenceKey(key, nominalMs))
   return new SchedulerError(
     'TASK_EXISTS',
-    `there is a task of this time already: ${task}; choose another nominal_time, or leave it unset`,
+    `${task} exists already, or has succeeded; to repeat its work on purpose, leave nominal_time unset or choose another`,
     { metadata: { task, schedule: key } },
   )
 }

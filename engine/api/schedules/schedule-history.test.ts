@@ -66,6 +66,11 @@ async function startDaily(t: TestContext, level?: number, spec: object = {}) {
       ),
     explainTask: (taskId: string) =>
       fixture.ask<MessageOutputs['ExplainTaskResponse']>('TaskService/ExplainTask', { taskId }),
+    trigger: (timeMs: number) =>
+      fixture.schedules<MessageOutputs['TriggerScheduleResponse']>('TriggerSchedule', {
+        scheduleId,
+        nominalTime: at(timeMs),
+      }),
     moveTo: (cron: string) =>
       fixture.schedules('UpdateSchedule', {
         schedule: { scheduleId, spec: { cron: [cron] } },
@@ -128,8 +133,17 @@ test('SCHEDULE-9: records and outcomes form one list, however it is paged or fil
     [taskId, attemptCount, lastError?.kind, deadLetterReason, target, payload?.length],
     [idAt(1), 1, 'FAILURE_KIND_CONNECT', 'DEAD_LETTER_REASON_PERMANENT_ERROR', null, 0],
   )
-  const misspelt = list({ scheduleId: 'other', nominalTime: { until: at(timeOf(5)) } })
-  await assert.rejects(misspelt, { code: 'SCHEDULE_NOT_FOUND' })
+})
+
+test('a list with an upper bound is empty for an unknown or deleted schedule', async (t) => {
+  const { fixture, run, list, timeOf } = await startDaily(t)
+  await run(0, 'SUCCEEDED')
+  await fixture.schedules('DeleteSchedule', { scheduleId })
+  const nominalTime = { until: at(timeOf(-1)) }
+  for (const id of [scheduleId, 'other']) {
+    assert.deepEqual((await list({ scheduleId: id, nominalTime })).tasks, [])
+  }
+  await assert.rejects(list({ scheduleId: 'other' }), { code: 'SCHEDULE_NOT_FOUND' })
 })
 
 test("times that are no longer the schedule's are explained by their outcomes", async (t) => {
@@ -157,18 +171,87 @@ test("times that are no longer the schedule's are explained by their outcomes", 
   await assert.rejects(explainTask('s@20271399T000000.000Z'), { code: 'TASK_NOT_FOUND' })
 })
 
-test('SCHEDULE-9: a repeat that was skipped does not hide the success of its time', async (t) => {
-  const { fixture, run, days, why, passUntil, timeOf } = await startDaily(t)
-  await run(0, 'SUCCEEDED')
+test('SCHEDULE-9: a repeat that was skipped does not hide the attempt of its time', async (t) => {
+  const { fixture, run, days, why, passUntil, timeOf, idAt, trigger } = await startDaily(t)
+  await run(0, 'FAILED_PERMANENT')
+  await fixture.ask('TaskService/DeleteTask', { taskId: idAt(0) })
   await passUntil(timeOf(1))
-  const repeat = { scheduleId, nominalTime: at(timeOf(0)) }
-  const { task } = await fixture.schedules<MessageOutputs['TriggerScheduleResponse']>(
-    'TriggerSchedule',
-    repeat,
-  )
-  assert.equal(task?.state, 'TASK_STATE_SKIPPED')
-  assert.deepEqual(await days(), ['1: READY', '0: COMPLETED'])
-  assert.match(await why(timeOf(0)), /^RAN .* completed/)
+  assert.equal((await trigger(timeOf(0))).task?.state, 'TASK_STATE_SKIPPED')
+  assert.deepEqual(await days(), ['1: READY', '0: FAILED'])
+  assert.match(await why(timeOf(0)), /^RAN .* failed/)
+})
+
+test('OUTCOME-7: a trigger repeats no remembered success, but may repeat a failure', async (t) => {
+  const { fixture, trigger, timeOf } = await playWeek(t)
+  for (const day of [0, 6]) await assert.rejects(trigger(timeOf(day)), { code: 'TASK_EXISTS' })
+  assert.deepEqual((await fixture.ask<{ tasks: [] }>('TaskService/ListTasks', {})).tasks, [])
+  assert.equal((await trigger(timeOf(1))).task?.state, 'TASK_STATE_READY')
+})
+
+test('OUTCOME-7: the last success from before the upgrade is not repeated either', async (t) => {
+  const { fixture, trigger, timeOf } = await playWeek(t, 16)
+  await fixture.apply({ type: 'RaiseLevel', level: 17 })
+  await assert.rejects(trigger(timeOf(6)), { code: 'TASK_EXISTS' })
+})
+
+for (const state of ['SKIPPED', 'CANCELLED']) {
+  test(`SCHEDULE-9: a ${state} record does not hide the success of its rerun`, async (t) => {
+    const { fixture, days, why, passUntil, timeOf, idAt } = await startDaily(t)
+    if (state === 'SKIPPED') await fixture.schedules('PauseSchedule', { scheduleId })
+    await passUntil(timeOf(0) + minuteMs)
+    if (state === 'SKIPPED') await fixture.schedules('ResumeSchedule', { scheduleId })
+    else await fixture.ask('TaskService/CancelTask', { taskId: idAt(0) })
+    await fixture.lead()
+    const rerun = { taskId: idAt(0) }
+    const { task } = await fixture.ask<{ task: typeof rerun }>('TaskService/RerunTask', rerun)
+    assert.match((await days()).join(), new RegExp(`^0: ${state}`))
+    await fixture.run(task.taskId, 'SUCCEEDED')
+    assert.deepEqual(await days(), ['0: COMPLETED'])
+    assert.deepEqual(await days({ states: [`TASK_STATE_${state}`] }), [])
+    assert.match(await why(timeOf(0)), /^RAN a rerun of it completed; before that, it /)
+    await fixture.pass(2 * hourMs)
+    assert.deepEqual(await days(), ['0: COMPLETED'])
+  })
+}
+
+// Over 32 skips form a range, which has only one reason.
+for (const [first, count] of [
+  ['on leave', 2],
+  ['on leave', 40],
+  ['', 2],
+] as const) {
+  test(`a second pause leaves ${count} earlier skips their reason "${first}"`, async (t) => {
+    const { fixture, passUntil, timeOf, list, moveTo } = await startDaily(t)
+    for (const [turn, reason] of [first, 'fraud check'].entries()) {
+      await fixture.schedules('PauseSchedule', { scheduleId, reason })
+      await passUntil(timeOf((turn + 1) * count - 1) + hourMs)
+    }
+    const expected = ['fraud check', first].flatMap((one) => Array<string>(count).fill(one))
+    const check = async (): Promise<void> => {
+      const { tasks } = await list({ pageSize: 100 })
+      assert.deepEqual(
+        tasks.map(({ pauseReason }) => pauseReason),
+        expected,
+      )
+    }
+    await check()
+    // Both a change of the times and a resume record the pause's skips.
+    if (first === '') await moveTo('0 8 * * *')
+    await fixture.schedules('ResumeSchedule', { scheduleId })
+    await check()
+    await fixture.pass(2 * hourMs)
+    await check()
+  })
+}
+
+test('a resume catches up on the whole pause, although its reason has changed', async (t) => {
+  const { fixture, passUntil, timeOf, days } = await startDaily(t)
+  await fixture.schedules('PauseSchedule', { scheduleId, reason: 'on leave' })
+  await passUntil(timeOf(0) + hourMs)
+  await fixture.schedules('PauseSchedule', { scheduleId, reason: 'fraud check' })
+  await fixture.schedules('ResumeSchedule', { scheduleId, catchUp: true })
+  await fixture.lead()
+  assert.deepEqual(await days(), ['0: READY'])
 })
 
 test('EXPLAIN-1: a shard without outcomes, and the upgrade, deny no run', async (t) => {

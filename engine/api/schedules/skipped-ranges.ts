@@ -13,6 +13,7 @@ import {
   type RememberedOutcomes,
   type ScheduleRecord,
   type SkipReason,
+  splitPause,
   type TaskRecord,
 } from '#machine'
 import { buildOccurrenceTask, type ScheduleContext, tryCompileTimes } from './schedule-calls.ts'
@@ -25,7 +26,12 @@ const recountedMax = 400
 /** One time of a schedule: its task, stored or not, or else the outcome that outlasts the task. */
 export type Occurrence = { readonly nominalMs: number } & (
   | { readonly task: TaskRecord; readonly outcome?: undefined }
-  | { readonly task?: undefined; readonly outcome: OccurrenceOutcome }
+  | {
+      readonly task?: undefined
+      readonly outcome: OccurrenceOutcome
+      /** The time's record, if it is still stored but the outcome prevails over it (SCHEDULE-9). */
+      readonly outranked?: TaskRecord
+    }
 )
 
 interface Sequence {
@@ -146,7 +152,7 @@ export function findUnrecordedRanges(context: ScheduleContext, schedule: Schedul
       task: buildSkippedTask(schedule, nominalMs, { ...why, endedAtMs: nowMs }),
     }),
   })
-  const open = pause ? [{ fromMs: pause.atMs, untilMs: nowMs + 1, reason: pause.reason }] : []
+  const open = pause ? splitPause(pause, nowMs + 1) : []
   // A schedule that has ended has no further occurrences for a pause to skip.
   const spans = isExhausted ? [] : [...pauses, ...open]
   const ranges = spans.map(({ fromMs, untilMs, reason }) =>

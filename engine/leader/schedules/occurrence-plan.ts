@@ -15,6 +15,7 @@ import { type Evaluator, mustKeepPlannedTime, type Timeline } from '#engine/sche
 import {
   type Backlog,
   computeMoveDaysMax,
+  findReasonAt,
   lifeOf,
   type PinnedDays,
   type ScheduleLife,
@@ -102,6 +103,8 @@ export function planExcludedTimes(
 interface SkipSeries {
   readonly reason: SkipReason
   readonly isMissed: boolean
+  /** A range is stored with one reason of a pause, so another reason starts a new series. */
+  readonly pauseReason: string
   /** The times of the first `singlesMax` occurrences. */
   readonly first: number[]
   lastMs: number
@@ -444,14 +447,19 @@ class StepPlanner {
 
   private skip(timeMs: number, reason: SkipReason, isMissed: boolean): void {
     const { series } = this
-    if (series?.reason === reason && series.isMissed === isMissed) {
+    const pauseReason = reason === 'PAUSED' ? findReasonAt(this.life, timeMs) : ''
+    if (
+      series?.reason === reason &&
+      series.isMissed === isMissed &&
+      series.pauseReason === pauseReason
+    ) {
       series.count += 1
       series.lastMs = timeMs
       if (series.first.length < stepLimits.singlesMax) series.first.push(timeMs)
       return
     }
     this.closeSeries()
-    this.series = { reason, isMissed, first: [timeMs], lastMs: timeMs, count: 1 }
+    this.series = { reason, isMissed, pauseReason, first: [timeMs], lastMs: timeMs, count: 1 }
   }
 
   private closeSeries(): void {

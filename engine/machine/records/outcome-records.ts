@@ -153,6 +153,11 @@ function prevails(added: OccurrenceOutcome, before: OccurrenceOutcome): boolean 
   return (rank(added) - rank(before) || added.endedAtMs - before.endedAtMs) >= 0
 }
 
+/** Returns whether `outcome` prevails over `other`, whichever of them has ended later (OUTCOME-2). */
+export function outranks(outcome: OccurrenceOutcome, other: OccurrenceOutcome): boolean {
+  return rank(outcome) > rank(other)
+}
+
 function rank({ state, hasLateSuccess, isPassedOver }: OccurrenceOutcome): number {
   if (state === 'COMPLETED') return 3
   if (hasLateSuccess === true) return 2

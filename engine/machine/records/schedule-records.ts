@@ -62,6 +62,16 @@ export interface SchedulePause {
   readonly atMs: number
   /** When the pause ends, or 0 if it lasts until the schedule is resumed. */
   readonly untilMs: number
+  /** The reasons that later calls have replaced while this pause lasted, oldest first. */
+  readonly earlierReasons?: readonly EarlierReason[] | undefined
+}
+
+/** A reason that applied from the end of the one before it, or from the start of the pause. */
+export interface EarlierReason {
+  /** The exclusive end. */
+  readonly untilMs: number
+  /** The beginning of the reason, or '' if there was none or it has been forgotten. */
+  readonly reason: string
 }
 
 /** A pause that has ended: the half-open interval [fromMs, untilMs). */

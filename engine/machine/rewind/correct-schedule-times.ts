@@ -12,6 +12,7 @@ import {
   lifeOf,
   type RunOutcome,
   type ScheduleLife,
+  type SchedulePause,
 } from '../records/schedule-records.ts'
 import { uncountRun } from '../schedules/jittered-runs.ts'
 import { occurrenceKey } from '../schedules/occurrence-name.ts'
@@ -70,7 +71,7 @@ function isSettledByMoveWest({ settledMs, lastOccurrence }: ScheduleLife): boole
 }
 
 function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
-  const { pause } = life
+  const pause = life.pause && endReasonsBy(life.pause, nowMs)
   const ifPast = (outcome?: RunOutcome): RunOutcome | undefined =>
     outcome !== undefined && outcome.nominalMs <= nowMs ? outcome : undefined
   // A pause after failures lasts for a duration, while a client names the end of its pause.
@@ -103,6 +104,15 @@ function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
         isOwn(run.source) ? run : { ...run, fireAtMs: Math.min(run.fireAtMs, nowMs) },
       ),
   }
+}
+
+/** A reason that was replaced under a fast clock must not apply to the times that are yet to come. */
+function endReasonsBy(pause: SchedulePause, nowMs: number): SchedulePause {
+  const earlierReasons = pause.earlierReasons?.map(({ untilMs, reason }) => ({
+    untilMs: Math.min(untilMs, nowMs),
+    reason,
+  }))
+  return earlierReasons === undefined ? pause : { ...pause, earlierReasons }
 }
 
 /**

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AttemptResult, StepItem } from '../command.ts'
+import type { AttemptResult, StepItem, TriggerSchedule } from '../command.ts'
 import { latestLevel } from '../level.ts'
 import { limits } from '../limits.ts'
 import { hasForgotten, recallTime, type RememberedOutcomes } from '../records/outcome-records.ts'
@@ -66,22 +66,26 @@ class Billing extends Shard {
     this.step([{ type: 'skip', ...range, reason: 'PAUSED', isMissed: false }], lastMs)
   }
 
-  /** Runs a past time, whatever has become of it before. */
+  /** Runs a past time that has no record. */
   repeat(
     nominalMs: number,
     outcome: AttemptResult['outcome'],
     source: 'MANUAL' | 'BACKFILL' = 'MANUAL',
   ): void {
+    this.trigger(nominalMs, { source })
+    this.run(idAt(nominalMs), outcome)
+  }
+
+  trigger(nominalMs: number, more: Partial<TriggerSchedule>): void {
     const runs = [{ nominalMs, fireAtMs: 1 }]
     this.apply({
       type: 'TriggerSchedule',
       ...target,
-      source,
+      source: 'MANUAL',
       runs,
       isExact: true,
-      overlap: undefined,
+      ...more,
     })
-    this.run(idAt(nominalMs), outcome)
   }
 
   copy(id: string, copyId: string): void {
@@ -211,10 +215,9 @@ test('a backfill updates one time of a range, which counts as one outcome', () =
 test('a success prevails over later ends of its time, and an attempt over a skip (OUTCOME-2)', () => {
   const shard = new Billing()
   shard.fire(2_000, 'SUCCEEDED')
-  shard.fire(3_000, 'FAILED_PERMANENT')
-  shard.fire(4_000, 'FAILED_PERMANENT')
   shard.outlastRetention()
-  shard.repeat(2_000, 'FAILED_PERMANENT')
+  for (const nominalMs of [2_000, 3_000, 4_000]) shard.fire(nominalMs, 'FAILED_PERMANENT')
+  shard.outlastRetention()
   shard.repeat(3_000, 'SUCCEEDED')
   shard.skip(4_000, 4_000)
   shard.outlastRetention()
@@ -242,6 +245,32 @@ test('a catch-up leaves out a time that ran early before the upgrade (OUTCOME-5)
   shard.outlastRetention()
   shard.step([{ type: 'run', nominalMs: 2_000, fireAtMs: 2_000, source: 'CATCHUP' }], 2_000)
   assert.equal(shard.shell.machine.taskCount, 0)
+})
+
+test('neither a trigger nor a backfill takes the time of a success (OUTCOME-7)', () => {
+  const shard = new Billing()
+  for (const nominalMs of [2_000, 3_000]) shard.fire(nominalMs, 'SUCCEEDED')
+  shard.outlastRetention()
+  for (const source of ['MANUAL', 'BACKFILL'] as const) shard.trigger(2_000, { source })
+  assert.equal(shard.shell.machine.taskCount, 0)
+  shard.trigger(2_000, { isExact: false })
+  assert.deepEqual(shard.schedule.life?.runs, [2_001])
+})
+
+test('a pause that often changes its reason forgets the oldest, and invents none', () => {
+  const shard = new Billing()
+  const times = Array.from({ length: limits.pauseReasonsKeptMax + 2 }, (_, at) => 2_000 + at * 10)
+  for (const nominalMs of times) {
+    shard.apply({ type: 'PauseSchedule', ...target, reason: `r${nominalMs}`, by: '', untilMs: 0 })
+    shard.advance(nominalMs + 5)
+  }
+  shard.apply({ type: 'ResumeSchedule', ...target, atMs: 3_000, catchUp: false, isManual: true })
+  for (const nominalMs of times) shard.skip(nominalMs, nominalMs)
+  shard.outlastRetention()
+  assert.deepEqual(
+    shard.remembered.outcomes.map(({ pauseReason }) => pauseReason),
+    times.map((nominalMs, at) => (at < 2 ? undefined : `r${nominalMs}`)),
+  )
 })
 
 test('a run that was undeleted and redriven updates its outcome', () => {
@@ -338,6 +367,8 @@ test('below level 17 nothing new is stored, and an upgrade invents no history', 
   shard.fire(200_000, 'FAILED_PERMANENT')
   shard.copy(idAt(200_000), 's@copy')
   shard.apply({ type: 'PauseSchedule', ...target, reason: 'dunning', by: 'ada', untilMs: 0 })
+  shard.apply({ type: 'PauseSchedule', ...target, reason: 'fraud', by: 'ada', untilMs: 0 })
+  assert.equal(shard.schedule.life?.pause?.earlierReasons, undefined)
   shard.apply({ type: 'ResumeSchedule', ...target, atMs: 202_000, catchUp: false, isManual: true })
   shard.skip(201_000, 201_000)
   shard.repeat(201_500, 'SUCCEEDED')

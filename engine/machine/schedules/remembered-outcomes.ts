@@ -8,6 +8,7 @@
 //       without both.
 //   OUTCOME-4. A schedule's lists are removed with it, and the runs that it leaves behind never
 //       enter the lists of a later schedule with the same id.
+//   OUTCOME-7. Neither a trigger nor a backfill runs a time whose success the schedule remembers.
 
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
@@ -52,6 +53,18 @@ export function readRememberedOutcomes(
     keptFromMs: schedule.number < since.number ? since.atMs : 0,
     createdAtMs: schedule.createdAtMs,
   }
+}
+
+/** Returns the times that are known to have succeeded, whether or not they still have records. */
+export function readSucceededTimes(state: State, schedule: ScheduleRecord): ReadonlySet<number> {
+  const remembered = readRememberedOutcomes(state, schedule)
+  if (remembered === undefined) return new Set()
+  const successes = remembered.outcomes.filter(
+    (one) => one.state === 'COMPLETED' || one.hasLateSuccess,
+  )
+  // The last success has no outcome if its record was removed before the upgrade.
+  const last = schedule.life?.lastSuccess
+  return new Set([...successes, ...(last ? [last] : [])].map(({ nominalMs }) => nominalMs))
 }
 
 /** Remembers the outcome of a task whose record is being removed, if it is a run (OUTCOME-3). */

@@ -40,8 +40,8 @@ import {
   withdrawJitteredRuns,
 } from './jittered-runs.ts'
 import { findEarlyItems } from './early-runs.ts'
-import { appendPauseSpan } from './past-pauses.ts'
-import { forgetOutcomes } from './remembered-outcomes.ts'
+import { appendPauseSpan, keepEarlierReasons } from './past-pauses.ts'
+import { forgetOutcomes, readSucceededTimes } from './remembered-outcomes.ts'
 import { hasReplacedPayload, planRunUpdate } from './run-updates.ts'
 import { attributeSkipsToPause, rememberPause } from './paused-runs.ts'
 import { occurrenceKey } from './occurrence-name.ts'
@@ -376,10 +376,13 @@ export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
   }
   reviseSchedule(state, schedule, hash, (s) => {
     const life = lifeOf(s)
-    // Pausing again replaces the reason and the end, but keeps the start.
+    // Pausing again keeps the start and replaces the end. Its reason applies from now on.
     const atMs = life.pause?.atMs ?? presentMs(state)
     s.paused = true
-    s.life = { ...life, pause: { reason, by, atMs, untilMs } }
+    s.life = {
+      ...life,
+      pause: { reason, by, atMs, untilMs, ...keepEarlierReasons(state, life, reason) },
+    }
   })
   if (lifeOf(schedule).jittered !== undefined) {
     withdrawJitteredRuns(state, schedule)
@@ -510,10 +513,12 @@ export function triggerSchedule(state: State, command: TriggerSchedule): Outcome
   if (definition !== undefined) assertDefinition(definition)
   const overlap = command.overlap ?? life.policy.overlap
   const runs: { nominalMs: number; answer: RunAnswer }[] = []
+  const succeeded = readSucceededTimes(state, schedule)
   for (const { nominalMs: wantedMs, fireAtMs, listedTimes } of command.runs) {
-    const nominalMs = isExact ? wantedMs : findFreeNominalTime(state, schedule, wantedMs)
+    const nominalMs = isExact ? wantedMs : findFreeNominalTime(state, schedule, wantedMs, succeeded)
     const offer = { nominalMs, fireAtMs, source, overlap, definition, listedTimes }
-    const answer = offerRun(state, schedule, offer)
+    // A backfill's plan leaves successes out, but one may have come since it was made (OUTCOME-7).
+    const answer = succeeded.has(nominalMs) ? 'EXISTS' : offerRun(state, schedule, offer)
     processEndedTasks(state)
     runs.push({ nominalMs, answer })
     if (answer === 'NO_ROOM') break
@@ -528,13 +533,18 @@ export function triggerSchedule(state: State, command: TriggerSchedule): Outcome
 }
 
 /** The first millisecond from `fromMs` on that no other run uses as its nominal time. */
-function findFreeNominalTime(state: State, schedule: ScheduleRecord, fromMs: number): number {
+function findFreeNominalTime(
+  state: State,
+  schedule: ScheduleRecord,
+  fromMs: number,
+  succeeded: ReadonlySet<number>,
+): number {
   const { buffer } = lifeOf(schedule)
   for (let tries = 0; tries < limits.nominalTriesMax; tries += 1) {
     const nominalMs = fromMs + tries
-    const isWaitingRun = buffer.some((run) => run.nominalMs === nominalMs)
+    const isTaken = succeeded.has(nominalMs) || buffer.some((run) => run.nominalMs === nominalMs)
     const key = occurrenceKey(schedule.key, nominalMs)
-    if (!isWaitingRun && state.tasks.read(key) === undefined) return nominalMs
+    if (!isTaken && state.tasks.read(key) === undefined) return nominalMs
   }
   return fromMs
 }

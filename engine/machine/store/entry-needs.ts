@@ -110,7 +110,7 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
       return visitSchedule(records, command.key, command.step)
     case 'TriggerSchedule':
       for (const run of command.runs) records.readTask(occurrenceKey(command.key, run.nominalMs))
-      if (command.source === 'BACKFILL') visitRemembering(records, command.key)
+      visitOutcomes(records, command.key)
       return visitSchedule(records, command.key)
     case 'RemoveSchedule':
       visitOutcomes(records, command.key)

@@ -53,8 +53,13 @@ import {
 } from './schedule-spec.ts'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
 import { blamedStep, savedStep, sentSignal, storedSteps } from '../testing/golden-steps.ts'
-import { bytesOnly, type Case, ofCommand, ofTask } from '../testing/golden-cases.ts'
-import { outcomeList, outcomeOrigins, withOutcomeFields } from '../testing/golden-outcomes.ts'
+import { bytesOnly, type Case, ofCommand, ofSchedule, ofTask } from '../testing/golden-cases.ts'
+import {
+  outcomeList,
+  outcomeOrigins,
+  withEarlierReasons,
+  withOutcomeFields,
+} from '../testing/golden-outcomes.ts'
 import { decodeOutcomeList, encodeOutcomeList } from './outcome-codec.ts'
 
 const bytesOf = (text: string): Uint8Array => Buffer.from(text)
@@ -367,6 +372,7 @@ const cut: ReservationRecord = { ...held, attempt: 3 }
 const schedule = buildPlainSchedule(definition)
 const lived = withFullLife(schedule)
 const early = withOutcomeFields(lived)
+const twice = withEarlierReasons(lived)
 const repaired = withRepairs(lived)
 const zoned = withZoneOffsets(lived)
 const spec = {
@@ -407,16 +413,12 @@ const firstCases: readonly Case[] = [
   ofTask('ranked', { ...task, extra: { ...plainTask, ...rankedParts } }),
   ofTask('firstError', { ...task, extra: { ...plainTask, ...failedParts } }),
   { name: 'schedule', bytes: encodeSchedule(schedule), value: schedule, read: decodeSchedule },
-  { name: 'schedule.lived', bytes: encodeSchedule(lived), value: lived, read: decodeSchedule },
-  {
-    name: 'schedule.repaired',
-    bytes: encodeSchedule(repaired),
-    value: repaired,
-    read: decodeSchedule,
-  },
-  { name: 'schedule.zoned', bytes: encodeSchedule(zoned), value: zoned, read: decodeSchedule },
+  ofSchedule('lived', lived),
+  ofSchedule('repaired', repaired),
+  ofSchedule('zoned', zoned),
   ofTask('run.moved', { ...task, origin: movedOrigin }),
-  { name: 'schedule.early', bytes: encodeSchedule(early), value: early, read: decodeSchedule },
+  ofSchedule('early', early),
+  ofSchedule('paused-twice', twice),
   ...outcomeOrigins.map(([name, origin]) => ofTask(`run.${name}`, { ...task, ...plain, origin })),
   {
     name: 'outcomes',

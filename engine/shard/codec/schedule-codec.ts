@@ -193,7 +193,17 @@ export const zoneOffsets: Optional<readonly ZoneOffsets[]> = optional(
 export const life = recordLayout<ScheduleLife>(36, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
-  pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
+  pause: orNone(
+    recordLayout(5, {
+      reason: text,
+      by: text,
+      atMs: number,
+      untilMs: number,
+      earlierReasons: optional(listOf(recordLayout(2, { untilMs: number, reason: text })), {
+        since: 17,
+      }),
+    }),
+  ),
   pauses: listOf(
     recordLayout(3, { fromMs: number, untilMs: number, reason: optional(text, { since: 17 }) }),
   ),

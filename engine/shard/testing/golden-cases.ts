@@ -1,8 +1,8 @@
 // Builds the cases of golden.test.ts, each of which pairs a value with its bytes and their decoder.
 
-import type { Command, TaskRecord } from '#machine'
+import type { Command, ScheduleRecord, TaskRecord } from '#machine'
 import { commandToFields, decodeBatch, encodeBatch } from '../codec/command-codec.ts'
-import { decodeTask, encodeTask } from '../codec/record-codec.ts'
+import { decodeSchedule, decodeTask, encodeSchedule, encodeTask } from '../codec/record-codec.ts'
 
 export interface Case {
   readonly name: string
@@ -25,6 +25,12 @@ export const ofTask = (name: string, record: TaskRecord): Case => ({
   bytes: encodeTask(record),
   value: record,
   read: decodeTask,
+})
+export const ofSchedule = (name: string, record: ScheduleRecord): Case => ({
+  name: `schedule.${name}`,
+  bytes: encodeSchedule(record),
+  value: record,
+  read: decodeSchedule,
 })
 /** Builds a case that compares only the bytes, because its decoder is not in this folder. */
 export const bytesOnly = (name: string, bytes: Uint8Array): Case => ({

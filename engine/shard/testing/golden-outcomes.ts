@@ -68,3 +68,9 @@ export function withOutcomeFields(schedule: ScheduleRecord): ScheduleRecord {
   const pauses = [{ fromMs: 1, untilMs: 2, reason: 'dunning' }]
   return { ...schedule, life: { ...lifeOf(schedule), pauses, lastEarlyRunMs: nominalMs } }
 }
+
+export function withEarlierReasons(schedule: ScheduleRecord): ScheduleRecord {
+  const earlierReasons = [{ untilMs: 4, reason: 'on leave' }]
+  const pause = { reason: 'fraud', by: '', atMs: 3, untilMs: 0, earlierReasons }
+  return { ...schedule, life: { ...lifeOf(schedule), pause } }
+}

@@ -139,7 +139,15 @@ export function arbitraryLife(
   return complete<ScheduleLife>({
     policy: arbitraryPolicy(definition),
     skippedSpec: bytes,
-    pause: orUndefined(complete({ reason: text, by: text, atMs: natural, untilMs: natural })),
+    pause: orUndefined(
+      complete({
+        reason: text,
+        by: text,
+        atMs: natural,
+        untilMs: natural,
+        earlierReasons: maybe(list(complete({ untilMs: natural, reason: text }))),
+      }),
+    ),
     pauses: list(complete({ fromMs: natural, untilMs: natural, reason: maybe(text) })),
     backlog: orUndefined(backlog),
     settledMs: natural,

@@ -236,7 +236,7 @@ async function runs({ page, client }: DashboardFixture): Promise<void> {
     await client.call('ListOccurrences', { scheduleId: 'export' })
   ).tasks.toReversed()
   await client.call('DeleteTask', { taskId: oldest?.taskId ?? '' })
-  await page.getByText(/record removed$/).waitFor()
+  await page.getByText(/remembered outcome$/).waitFor()
   await page.getByLabel(/^Expected at/).fill('2001-02')
   await press(page, 'Explain')
   await page.getByText(/^The schedule was made later/).waitFor()

@@ -106,7 +106,7 @@ export function runTable(runs: readonly Task[], route: Route, none: string): Com
   ])
 }
 
-/** Links to a run's task. Most skipped runs have no stored record, and remembered ones never do. */
+/** Links to a run's task. Most skipped runs have no stored record, and a remembered one is no task. */
 function runLink(run: Task, route: Route): ComponentChildren {
   const { taskId = '', nominalTime, state, remembered } = run
   const text = timeText(nominalTime)
@@ -126,7 +126,7 @@ function detailsText(run: Task): string {
     run.state !== 'TASK_STATE_COMPLETED' && errorText(run),
     attemptCount > 1 && `${attemptCount} attempts`,
     !source.startsWith('schedule') && source,
-    run.remembered && !skipReason && 'record removed',
+    run.remembered && !skipReason && 'remembered outcome',
   ]
     .filter(Boolean)
     .join('; ')
