@@ -1,5 +1,6 @@
 // Checks that a job's next run is found without reading its schedules again, and stays right when
-// they change during the first count. Otherwise the list of jobs would be slow or wrong.
+// they change during the first count. Otherwise the list of jobs would be slow or wrong,
+// or take memory for every customer.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -32,6 +33,7 @@ class SlowStore extends MemoryStateStore {
 }
 
 const template = { ...anyDefinition, extra: { ...plainDefinition, handler: 'charge' } }
+const timesMax = 4
 const guards = { expectedVersion: 0, requestHash: 0 }
 const create = (key: string, nextNominalMs: number): Command =>
   createPlainSchedule({ key, spec: new Uint8Array(0), template, nextNominalMs, requestHash: 0 })
@@ -39,11 +41,11 @@ const remove = (key: string): Command => {
   return { type: 'RemoveSchedule', key, cancelsRuns: false, memoryMs: 0, ...guards }
 }
 
-test('schedules are read once, and a flush during that read is not lost', async () => {
+async function openShard() {
   const [store, clock] = [new SlowStore(), new FrozenClock()]
   const driven = await DrivenReplica.open(store, clock)
   const { replica } = driven
-  const nextRuns = new NextRuns(clock, replica.flusher)
+  const nextRuns = new NextRuns(clock, replica.flusher, timesMax)
   replica.listen({ flushed: (changes) => nextRuns.applyFlushedChanges(replica.machine, changes) })
   const log: Entry[] = []
   const commit = async (...commands: Command[]): Promise<void> => {
@@ -54,7 +56,11 @@ test('schedules are read once, and a flush during that read is not lost', async 
   const source = { store, group: soloRaftGroup, machine: replica.machine }
   const find = async (): Promise<number[]> =>
     (await nextRuns.find(source, 'default', ['charge'])).map(({ nominalMs }) => nominalMs)
+  return { store, commit, find }
+}
 
+test('schedules are read once, and a flush during that read is not lost', async () => {
+  const { store, commit, find } = await openShard()
   await commit(create('default/a', 5_000), create('default/b', 7_000), create('default/c', 7_000))
   await commit(create('other/a', 1_000))
   store.view = () => store.openSlowView()
@@ -68,3 +74,22 @@ test('schedules are read once, and a flush during that read is not lost', async 
   await commit(remove('default/d'))
   assert.deepEqual([await find(), store.scanCount], [[], 1])
 })
+
+for (const isCountedFirst of [false, true]) {
+  const how = isCountedFirst ? 'are created after the count' : 'the count finds'
+  test(`only the earliest times are kept of the schedules that ${how}`, async () => {
+    const { store, commit, find } = await openShard()
+    store.view = () => store.openSlowView()
+    store.released.resolve()
+    if (isCountedFirst) await find()
+    const seconds = [7, 3, 12, 1, 9, 5, 11, 2, 8, 4, 10, 6]
+    await commit(...seconds.map((second, at) => create(`default/${at}`, second * 1_000)))
+    for (let second = 1; second <= seconds.length; second += 1) {
+      assert.deepEqual(await find(), [second * 1_000])
+      await commit(remove(`default/${seconds.indexOf(second)}`))
+    }
+    assert.deepEqual(await find(), [])
+    // Each count keeps between two and four of the twelve times.
+    assert.ok(store.scanCount >= 3 && store.scanCount <= 6, `${store.scanCount} scans`)
+  })
+}
