@@ -42,7 +42,15 @@ export interface Subscription {
   readonly trialEnd: Date
 }
 
-const reminderLeadMs = 3 * 86_400_000
+const hourMs = 3_600_000
+const reminderLeadMs = 72 * hourMs
+
+const monthly = {
+  rrule: 'FREQ=MONTHLY',
+  shortMonths: 'last-day',
+  dstOverlapPolicy: 'last',
+  overlap: 'allow-all',
+} as const
 
 export function billing({ ledger, provider, mail }: Shop) {
   // Each wait counts from the last decline, so the card is tried again on days 1, 3 and 7.
@@ -93,18 +101,19 @@ export function billing({ ledger, provider, mail }: Shop) {
 
   async function subscribe({ customer, cents, timeZone, trialEnd }: Subscription): Promise<void> {
     const id = `charge-${customer}`
-    const startTime = toWholeSecond(trialEnd)
-    const monthly = {
-      rrule: 'FREQ=MONTHLY',
-      shortMonths: 'last-day',
-      overlap: 'allow-all',
-    } as const
-    await charge.schedule(id, { ...monthly, timeZone, startTime }, { customer, cents })
-    const { lastNominalTime, nextTimes } = await app.client.schedules.get(id)
-    if (lastNominalTime) return
-    if (Number(nextTimes[0]) === Number(startTime)) return await remindOfTrial(customer, startTime)
-    // A schedule does not run the times before its creation, so start the first month here.
-    await app.client.schedules.trigger(id, { nominalTime: startTime, requestId: 'first-month' })
+    const when = { ...monthly, timeZone, startTime: toWholeSecond(trialEnd) }
+    // A repeated call keeps the first start, since another one would open a second invoice.
+    if (!(await findSchedule(customer))) await charge.schedule(id, when, { customer, cents })
+    const { startTime, createTime, lastNominalTime, nextTimes } = await app.client.schedules.get(id)
+    if (!startTime || lastNominalTime) return
+    const [first] = await app.client.schedules.preview(id, { from: startTime, count: 1 })
+    const nominalTime = first?.nominalTime ?? startTime
+    if (Number(nominalTime) < Number(nextTimes[0])) {
+      // A schedule does not run the times before its creation, so start the first month here.
+      await app.client.schedules.trigger(id, { nominalTime, requestId: 'first-month' })
+    } else if (Number(startTime) - Number(createTime) > hourMs) {
+      await remindOfTrial(customer, startTime)
+    }
   }
 
   async function remindOfTrial(customer: string, trialEnd: Date): Promise<void> {
@@ -133,10 +142,12 @@ export function billing({ ledger, provider, mail }: Shop) {
   async function resume(customer: string): Promise<void> {
     const id = `charge-${customer}`
     await charge.resumeSchedule(id)
-    const { value: present } = await app.client.schedules.occurrences(id).next()
-    if (present?.state !== 'SKIPPED') return
-    const from = present.nominalTime
-    await app.client.schedules.backfill(id, { from, until: from.getTime() + 1 })
+    const { startTime: from, nextTimes } = await app.client.schedules.get(id)
+    const [until] = nextTimes
+    if (!from || !until || until <= from) return
+    const months = await app.client.schedules.preview(id, { from, until, count: 1000 })
+    const present = months.at(-1)?.nominalTime.getTime()
+    if (present) await app.client.schedules.backfill(id, { from: present, until: present + 1 })
   }
 
   async function churn(customer: string): Promise<void> {

@@ -30,7 +30,7 @@ export class TestShop {
   readonly parts: Shop = {
     ledger: {
       open: async (customer, periodStart) => {
-        const id = `${customer} ${formatHour(periodStart)}`
+        const id = `${customer} ${periodStart.toISOString()}`
         return this.invoices.getOrInsert(id, { id, isPaid: false, declineCount: 0 })
       },
       markPaid: async (invoice, cents) =>
@@ -68,4 +68,4 @@ export class TestShop {
   }
 }
 
-export const formatHour = (time: Date): string => time.toISOString().slice(5, 13)
+const formatHour = (time: Date): string => time.toISOString().slice(5, 13)

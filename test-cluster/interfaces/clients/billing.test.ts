@@ -131,7 +131,7 @@ test('a year of subscriptions', async (t) => {
     const booked = [...shop.invoices.values()].filter(({ isPaid }) => isPaid)
     const format = ({ id, cents }: { id: string; cents?: number }): string => `${id} ${cents}`
     assert.deepEqual(booked.map(format).sort(), shop.payments.map(format).sort())
-    const months = booked.flatMap(({ id }) => /^paused (.*)/.exec(id)?.[1] ?? [])
+    const months = booked.flatMap(({ id }) => /^paused 2030-(.{8})/.exec(id)?.[1] ?? [])
     assert.deepEqual(months.slice(0, 4), ['01-10T14', '02-10T14', '04-10T14', '05-10T14'])
     assert.deepEqual([...errors].sort(), [
       'Error: the connection broke',
@@ -153,7 +153,80 @@ test('a year of subscriptions', async (t) => {
     const year = { from: in2030('01-01T00:00'), until: in2030('12-31T00:00') }
     for (const id of ['charge-paused', 'charge-berlin']) await client.schedules.backfill(id, year)
     await clock.advance('1m')
-    assert.deepEqual(shop.payments.slice(count), [{ id: 'paused 03-10T14', cents: 900 }])
+    assert.deepEqual(shop.payments.slice(count), [
+      { id: 'paused 2030-03-10T14:00:00.000Z', cents: 900 },
+    ])
+  })
+})
+
+test('subscriptions at awkward moments', async (t) => {
+  await using schedd = await testCluster({ startTime: in2030('10-20T10:00'), attemptWait: '1h' })
+  const { clock, client } = schedd
+  const shop = new TestShop(() => clock.now())
+  const program = billing(shop.parts)
+  await schedd.work(program.app, { log() {} })
+  const subscribe = (customer: string, trialEnd = clock.now()) =>
+    program.subscribe({ customer, cents: 900, timeZone: 'Europe/Berlin', trialEnd })
+  const passTo = (time: string) => clock.advanceTo(in2030(time))
+  // Berlin's clocks show 02:30 twice on this day.
+  const [firstPass, secondPass] = [in2030('10-27T00:30'), in2030('10-27T01:30')]
+
+  for (const customer of ['exact', 'triggered', 'paid']) await subscribe(customer)
+  await clock.advance(250)
+  for (const customer of ['no-trial', 'retried']) await subscribe(customer)
+  await subscribe('late', in2030('10-20T09:59'))
+  await subscribe('late', in2030('10-20T09:59:30'))
+  await subscribe('first-pass', firstPass)
+  await subscribe('second-pass', secondPass)
+  await subscribe('extended', in2030('10-26T12:00'))
+  await program.extendTrial('extended', secondPass)
+  await subscribe('extended', in2030('10-26T12:00'))
+  await program.pause('second-pass', 'on leave')
+  await program.resume('second-pass')
+  await clock.advance('5s')
+  await subscribe('retried')
+  await passTo('10-27T00:31')
+  await subscribe('first-order', firstPass)
+  await passTo('10-27T01:31')
+  await subscribe('second-order', secondPass)
+  await subscribe('late-order', firstPass)
+  await passTo('11-19T00:00')
+  await program.pause('triggered', 'on leave')
+  await passTo('11-21T00:00')
+  await client.schedules.trigger('charge-triggered')
+  await passTo('11-22T00:00')
+  await program.resume('triggered')
+  await passTo('11-29T00:00')
+  await program.pause('paid', 'on leave')
+  await program.resume('paid')
+  await client.schedules.backfill('charge-late-order', { from: firstPass, until: clock.now() })
+  await passTo('11-30T00:00')
+
+  const expect = (story: string, customers: string[], events: readonly string[]) =>
+    t.test(story, () => {
+      for (const one of customers) assert.deepEqual(shop.events.get(one), events, one)
+    })
+  const paid = (...times: string[]): string[] => times.map((time) => `${time} paid 900`)
+  const twoMonths = paid('10-20T10', '11-20T11')
+  await expect('an order without a trial gets no reminder', ['no-trial'], twoMonths)
+  await expect('an order on the second is charged once', ['exact'], twoMonths)
+  await expect('a retry with a later time charges nothing', ['retried'], twoMonths)
+  await expect('nor does the retry of a late order', ['late'], paid('10-20T10', '11-20T10'))
+  await expect('a resume leaves a paid month alone', ['paid'], twoMonths)
+  await expect(
+    'a trial may end in the repeated hour',
+    ['second-pass', 'extended'],
+    [reminder('10-24T01', '10-27'), ...paid('10-27T01', '11-27T01')],
+  )
+  await expect(
+    'the first pass of that hour is charged in the second',
+    ['first-pass'],
+    [reminder('10-24T00', '10-27'), ...paid('10-27T01', '11-27T01')],
+  )
+  const ordered = ['first-order', 'second-order', 'late-order']
+  await expect('an order in that hour is charged once', ordered, paid('10-27T01', '11-27T01'))
+  await t.test('a resume bills the present month, also after an extra charge', () => {
+    assert.ok(shop.payments.some(({ id }) => id === 'triggered 2030-11-20T11:00:00.000Z'))
   })
 })
 
@@ -172,6 +245,6 @@ test('the page shows the code of the example', () => {
   const unindent = (code: string): string => code.replaceAll(/^ +/gm, '')
   const source = unindent(paths.map(read).join(''))
   const blocks = [...page.matchAll(/```ts\n([^]*?)```/g)]
-  assert.equal(blocks.length, 7)
+  assert.equal(blocks.length, 8)
   for (const [, code = ''] of blocks) assert.ok(source.includes(unindent(code)), code)
 })
