@@ -139,6 +139,10 @@ test('an update refuses what would clear a setting, and a zone is needed where i
   await assert.rejects(ping.schedule('a', { every: '2d' }), /timeZone: .*'Asia\/Tokyo' or 'UTC'/)
   await assert.rejects(ping.schedule('a', { every: '36h', endTime: '2099-01-01' }), /timeZone: /)
   await ping.schedule('a', { every: '36h' })
+  await ping.schedule('a', { cron: '*/15 * * * *' })
+  // Kathmandu is 5:45 ahead of UTC, so even the first two depend on the zone.
+  for (const cron of ['*/10 * * * *', '0 * * * *', '*/5 * * * MON', ['*/5 * * * *', '7 9 * * *']])
+    await assert.rejects(ping.schedule('a', { cron }), /timeZone: /)
   await assert.rejects(ping.updateSchedule('a', { timeZone: '' }), /timeZone: is empty/)
   await assert.rejects(ping.updateSchedule('a', { cron: '@daily' } as never), /cron/)
 })

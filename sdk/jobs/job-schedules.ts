@@ -121,11 +121,14 @@ export function checkUninherited({ declaration, strictness }: ScheduledJob, when
 }
 
 const dayMs = 86_400_000
+/** Every zone's offset is a multiple of 15 minutes, so these times are the same in all of them. */
+const zonelessCron = /^\*(\/(1|3|5|15))? \* \* \* \*$/
 
-/** Only an interval that is not a whole number of days can mean the same in every zone. */
-function dependsOnZone({ every, calendars = [], endTime }: When): boolean {
+/** Only such an expression, or an interval that is not whole days, means the same in every zone. */
+function dependsOnZone({ cron, every, calendars = [], endTime }: When): boolean {
   const endsOnDate = typeof endTime === 'string' && readDate(endTime) !== undefined
-  if (every === undefined || calendars.length > 0 || endsOnDate) return true
+  if (calendars.length > 0 || endsOnDate) return true
+  if (every === undefined) return ![cron ?? ''].flat().every((one) => zonelessCron.test(one))
   return parseDurationOption(every, 'every') % dayMs === 0
 }
 

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"iter"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -230,6 +231,10 @@ func findScheduledHandler(schedule *Schedule) string {
 	return ""
 }
 
+// zonelessCron matches lines of cron expressions whose times are the same in every zone, because
+// each zone's offset is a multiple of 15 minutes.
+var zonelessCron = regexp.MustCompile(`^(\*(/(1|3|5|15))? \* \* \* \*(\n|$))+$`)
+
 // checkUninherited reports the options of the job's declared schedule that a caller may expect when
 // to inherit.
 func (d *Definition[In, Out]) checkUninherited(when When) error {
@@ -237,8 +242,9 @@ func (d *Definition[In, Out]) checkUninherited(when When) error {
 		return nil
 	}
 	const why = "is set in Scheduled, which covers only the declared schedule: pass it to Schedule too"
-	// Only an interval that is not a whole number of days can mean the same in every zone.
-	dependsOnZone := when.Every%(24*time.Hour) == 0 || when.Calendars != nil && len(*when.Calendars) > 0
+	// Only such an expression, or an interval that is not whole days, means the same in every zone.
+	hasZonelessTimes := zonelessCron.MatchString(when.Cron) || when.Every%(24*time.Hour) != 0
+	dependsOnZone := !hasZonelessTimes || when.Calendars != nil && len(*when.Calendars) > 0
 	if zone := cmp.Or(d.when.TimeZone, "UTC"); zone != "UTC" && when.TimeZone == "" && dependsOnZone {
 		// Inheriting the zone would move the runs of every schedule that a program writes again.
 		return invalid("When.TimeZone", fmt.Sprintf(`%s, as %q or "UTC"`, why, zone))

@@ -45,7 +45,7 @@ func TestJobs(t *testing.T) {
 		{"chain", chain}, {"broken", brokenChain}, {"results", anyResult}, {"arguments", anyArgument},
 		{"fields", unknownFields}, {"later", laterChain}, {"last", laterLastStep}, {"fragile", panickingInput},
 		{"steps", newerSteps}, {"foreign", foreignSchedules}, {"moved", movedSchedules},
-		{"partial", partialUpdate},
+		{"partial", partialUpdate}, {"zoneless", zonelessSchedules},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}
@@ -372,4 +372,24 @@ func partialUpdate(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Applicat
 	if got := changed.Spec; len(got.Cron) != 1 || len(got.Intervals) != 0 || got.TimeZone != spec.TimeZone || got.EndDate != spec.EndDate {
 		t.Errorf("the spec is %+v", got)
 	}
+}
+
+// Every zone's offset is a multiple of five minutes, but not of ten.
+func zonelessSchedules(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Application) {
+	ctx, client := t.Context(), cluster.Client
+	job := schedd.Define[int, none]("zoneless").Scheduled(schedd.When{Cron: "@yearly", TimeZone: "Asia/Tokyo"}, 0)
+	for _, cron := range []string{"*/10 * * * *", "*/5 * * * *\n0 9 * * *"} {
+		if _, err := job.Schedule(ctx, client, "zoneless", schedd.When{Cron: cron}, 1); !errors.Is(err, schedd.ErrInvalidArgument) {
+			t.Errorf("%q was not refused: %v", cron, err)
+		}
+	}
+	if _, err := job.Schedule(ctx, client, "zoneless", schedd.When{Cron: "*/5 * * * *"}, 1); err != nil {
+		t.Fatal(err)
+	}
+	defer job.Unschedule(ctx, client, "zoneless")
+	changed, err := job.UpdateSchedule(ctx, client, "zoneless", schedd.ScheduleChanges[int]{Input: new(2)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(t, changed.Task.Target.Worker.Handler+" "+string(changed.Task.Payload), "zoneless 2")
 }

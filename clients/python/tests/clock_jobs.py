@@ -72,6 +72,9 @@ class JobsTest(unittest.TestCase):
             strict.schedule("of-strict", plain)
         with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
             lax.schedule("of-lax", {"every": "2d"})
+        with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
+            lax.schedule("of-lax", {"cron": ["*/5 * * * *", "*/10 * * * *"]})
+        lax.schedule("of-lax", {"cron": "*/5 * * * *"})
         lax.schedule("of-lax", {"every": "36h"})
         with self.assertRaisesRegex(SchedulerError, "belongs to the job lax"):
             strict.schedule("of-lax", when)

@@ -171,10 +171,18 @@ def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
     return convert_fields(ScheduleFields, fields)
 
 
+# Every zone's offset is a multiple of 15 minutes, so these times are the same in all of them.
+_ZONELESS_CRON = re.compile(r"\*(/(1|3|5|15))? \* \* \* \*")
+
+
 def depends_on_zone(when: Mapping[str, Any]) -> bool:
-    """Only an interval that is not a whole number of days can mean the same in every zone."""
-    if when.get("every") is None or when.get("calendars") or is_date(when.get("end_time")):
+    """Only such an expression, or an interval that is not whole days, is the same in every zone."""
+    if when.get("calendars") or is_date(when.get("end_time")):
         return True
+    if when.get("every") is None:
+        cron = when.get("cron")
+        expressions = cron if isinstance(cron, list | tuple) else [cron]
+        return not all(_ZONELESS_CRON.fullmatch(str(one)) for one in expressions)
     return not _parse_durations(when)["every"] % timedelta(days=1)
 
 
