@@ -237,7 +237,8 @@ test("a job's own schedules are not changed or outdated in silence", async (t) =
     schedule: { ...nightly('charge').schedule, scheduleId: 'ada' },
   })
   const schedule = { ...nightly('report').schedule, scheduleId: 'ada' }
-  await assert.rejects(client.call('UpdateSchedule', { schedule }), /belongs to the job charge/)
+  const replacement = { schedule, allowMissing: true }
+  await assert.rejects(client.call('UpdateSchedule', replacement), /belongs to the job charge/)
   assert.deepEqual(await listWarnings('2', version(10, '{}')), [])
   const told = await listWarnings('3', version(20))
   assert.match(told.join('\n'), /^charge has new options, but .* at run time \(1\) keep [^\n]*$/)

@@ -82,6 +82,22 @@ test('JOB-8: a deploy that renames a job frees its schedules', async (t) => {
   await apply('charge')
 })
 
+test('JOB-8: an operator moves a paused schedule to another job, also by a file', async (t) => {
+  const [old, next] = [job('charge', { run() {} }), job('charge-v2', { run() {} })]
+  const { client } = await startWorking(t, [old, next])
+  await old.schedule('ada', daily)
+  await old.pauseSchedule('ada', { reason: 'on leave' })
+  await client.schedules.update('ada', { task: { worker: { handler: 'charge-v2' } } })
+  const { task, pause } = await client.schedules.get('ada')
+  assert.deepEqual([task.worker?.handler, pause?.reason], ['charge-v2', 'on leave'])
+  await assert.rejects(old.schedule('ada', daily), taken)
+
+  const taskTemplate = { target: { worker: { handler: 'charge' } } }
+  const schedule = { scheduleId: 'ada', spec: { cron: [daily.cron] }, taskTemplate }
+  await client.call('ApplyResources', { resources: [{ schedule }] })
+  assert.equal(await readHandler(client, 'ada'), 'charge')
+})
+
 for (const immediately of [false, true]) {
   test(`a new input reaches the retry of a ${immediately ? 'manual' : 'regular'} run`, async (t) => {
     const tries: string[] = []

@@ -70,14 +70,12 @@ export async function updateSchedule(
   const before = await readOwnSchedule(job, id)
   const hasComputedKey = typeof job.declaration.concurrencyKey === 'function'
   const template = withoutUnset<TaskInput>({
-    // The handler lets the server refuse the update if the id has changed hands since the read.
-    worker: { handler: job.name },
     payload: task?.payload,
     contentType: task?.contentType,
     concurrencyKey: hasComputedKey ? task?.concurrencyKey : undefined,
     metadata: task && replaceUndeclaredFields(before.task.metadata, task),
   })
-  const changes = withoutUnset<ScheduleSettings>({ timeZone, startTime, task: template })
+  const changes = withoutUnset<ScheduleSettings>({ timeZone, startTime, task: task && template })
   await job.owner.client.schedules.update(id, changes, { updatePendingTasks: task !== undefined })
 }
 

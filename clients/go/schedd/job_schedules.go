@@ -112,9 +112,6 @@ func (d *Definition[In, Out]) UpdateSchedule(ctx context.Context, client *Client
 	if err := d.requireOwnSchedule(ctx, client, id); err != nil {
 		return nil, err
 	}
-	// The handler lets the server refuse the update if the id has changed hands since the read.
-	schedule.Task.Target = ToWorker(d.name)
-	mask = append(mask, "task_template.target")
 	return client.Schedules.Update(ctx, schedule, mask, Option{"updatePendingTasks", changes.Input != nil})
 }
 

@@ -2,13 +2,15 @@
 // so a shop that names them after its customers could replace Ada's charge with her newsletter.
 //   JOB-8. A job neither replaces nor deletes the schedule of another job that is still declared.
 //
+// A job writes its schedule with `allow_missing`, and so may not know that the id is taken. An
+// update without it means a schedule that exists, which is how an operator, a configuration file or
+// a deploy moves one to another job. Such an update is not checked.
+//
 // The declarations are in the catalog, which the state machine cannot read. So the API checks the
 // schedule that it has read, and its command names that schedule's number and version. If anything
 // has come in between, the shard refuses the command, and the API checks again.
 
-import { declaredLabel } from '#engine/catalog/job-record'
 import { SchedulerError } from '#engine/kernel/errors'
-import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { namespaceOf, type ScheduleRecord, type TaskDefinition } from '#machine'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import { refresh } from '../request/resource-calls.ts'
@@ -42,9 +44,6 @@ export async function assertNoOtherOwner(
   const { key, template } = schedule
   const handler = template.extra?.handler
   if (!handler || (handler === caller.handler && template.queue === caller.queue)) return
-  // A deploy writes its schedules before it removes jobs, so the job that it has renamed is still
-  // declared when its schedule passes to the new name.
-  if (call.isApplied && declaredLabel in decodeSchedule(schedule.spec).message.labels) return
   await refresh(context, call)
   const listApplications = (job: CallingJob): string[] => {
     const task = { queue: job.queue, target: { worker: { handler: job.handler } } }
@@ -60,7 +59,7 @@ export async function assertNoOtherOwner(
   }
   const message =
     `schedule ${key} belongs to the job ${handler} of the application ${owners[0]}; jobs share ` +
-    'the ids of schedules, so put the name of the job into the id, or have its owner delete it first'
+    'the ids of schedules, so put the name of the job into the id, or move it with `schedctl schedule update`'
   throw new SchedulerError('SCHEDULE_EXISTS', message, {
     metadata: { schedule: key, job: handler },
   })

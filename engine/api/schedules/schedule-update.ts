@@ -134,7 +134,7 @@ async function tryUpdate(
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const given = dropDefaultsOfOldMode(schedule, merged, changes.catchup)
   const checked = await checkSchedule(context, subject, given, call)
-  await assertMayReplace(context, schedule, checked.template, call)
+  if (update.allowMissing) await assertMayReplace(context, schedule, checked.template, call)
   const ofRuns = update.updatePendingTasks
     ? []
     : warnOfOldTarget(schedule, checked.template, subject.nowMs)

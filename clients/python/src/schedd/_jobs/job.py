@@ -436,15 +436,14 @@ class Job[**P, R]:
             # Such a value probably comes from an empty column, and would clear the setting.
             if value is None or value == "":
                 raise invalid_argument(key, "is empty: give a value, or leave it out")
-        # The handler lets the server refuse the update if the id has changed hands meanwhile.
-        task: dict[str, Any] = {"worker": self.name}
+        fields = {key: one for key, one in changes.items() if key != "arguments"}
         if "arguments" in changes:
             named = self._definition.signature.name_arguments((), changes["arguments"])
             new = self._build_task(named)
-            task.update(payload=new.get("payload", b""), content_type=new.get("content_type", ""))
+            task = {"payload": new.get("payload", b""), "content_type": new.get("content_type", "")}
             if callable(self._options.get("concurrency_key")):
                 task["concurrency_key"] = new["concurrency_key"]
-        fields = {key: one for key, one in changes.items() if key != "arguments"} | {"task": task}
+            fields["task"] = task
         encode_schedule(fields)
         return cast(ScheduleFields, fields), "arguments" in changes
 
