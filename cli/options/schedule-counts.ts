@@ -1,6 +1,6 @@
 // Says how many tasks a change to schedules affects, before the change is made.
 
-import { apiLimits } from '#proto'
+import { apiLimits } from '#proto/limits'
 import type { RequestOf } from '#sdk'
 import { announce, type Count, countTasks } from './bulk.ts'
 import type { ScheduleFilter } from './schedule-filter.ts'
