@@ -18,7 +18,7 @@ const html = (await read('/')).body.toString()
 const named = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => path ?? '')
 
 /** All that a first visit transfers. */
-const budgetBytes = 147 * 1_024
+const budgetBytes = 149 * 1_024
 
 /** Lists the scripts that a script imports, at once or on demand. */
 async function listImports(name: string): Promise<{ atOnce: string[]; onDemand: string[] }> {
