@@ -31,7 +31,7 @@ export interface Provider {
 export interface Shop {
   readonly ledger: Ledger
   readonly provider: Provider
-  mail(customer: string, text: string): Promise<void>
+  readonly mail: (customer: string, text: string) => Promise<void>
 }
 
 export interface Subscription {

@@ -48,7 +48,7 @@ async function startDaily(t: TestContext, level?: number, spec: object = {}) {
     idAt,
     passUntil,
     explain,
-    async run(day: number, outcome: 'SUCCEEDED' | 'FAILED_PERMANENT'): Promise<void> {
+    run: async (day: number, outcome: 'SUCCEEDED' | 'FAILED_PERMANENT'): Promise<void> => {
       await passUntil(timeOf(day))
       await fixture.run(idAt(day), outcome)
     },
