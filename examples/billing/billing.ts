@@ -93,10 +93,8 @@ export function billing({ ledger, provider, mail }: Shop) {
   const app = application({ name: 'billing', jobs: [charge, remind] })
 
   async function findSchedule(customer: string): Promise<Schedule | undefined> {
-    return await app.client.schedules.get(`charge-${customer}`).catch((error: unknown) => {
-      if (error instanceof SchedulerError && error.code === 'SCHEDULE_NOT_FOUND') return undefined
-      throw error
-    })
+    const id = `charge-${customer}`
+    return await app.client.schedules.get(id).catch(ignoreError('SCHEDULE_NOT_FOUND'))
   }
 
   async function subscribe({ customer, cents, timeZone, trialEnd }: Subscription): Promise<void> {
@@ -110,7 +108,9 @@ export function billing({ ledger, provider, mail }: Shop) {
     const nominalTime = first?.nominalTime ?? startTime
     if (Number(nominalTime) < Number(nextTimes[0])) {
       // A schedule does not run the times before its creation, so start the first month here.
-      await app.client.schedules.trigger(id, { nominalTime, requestId: 'first-month' })
+      const firstMonth = { nominalTime, requestId: 'first-month' }
+      // A repeated call is refused once that month's task is no longer retained.
+      await app.client.schedules.trigger(id, firstMonth).catch(ignoreError('TASK_EXISTS'))
     } else if (Number(startTime) - Number(createTime) > hourMs) {
       await remindOfTrial(customer, startTime)
     }
@@ -156,6 +156,12 @@ export function billing({ ledger, provider, mail }: Shop) {
   }
 
   return { app, subscribe, extendTrial, changePlan, pause, resume, churn }
+}
+
+function ignoreError(code: SchedulerError['code']): (error: unknown) => undefined {
+  return (error) => {
+    if (!(error instanceof SchedulerError && error.code === code)) throw error
+  }
 }
 
 /** A rule's times are whole seconds, so a start within a second would come after its first time. */

@@ -191,6 +191,8 @@ test('subscriptions at awkward moments', async (t) => {
   await subscribe('second-order', secondPass)
   await subscribe('late-order', firstPass)
   await passTo('11-19T00:00')
+  // The order is repeated when the first month's task is no longer retained.
+  await subscribe('late')
   await program.pause('triggered', 'on leave')
   await passTo('11-21T00:00')
   await client.schedules.trigger('charge-triggered')
