@@ -7,6 +7,7 @@ import traceback
 import unittest
 import unittest.mock
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
@@ -122,6 +123,13 @@ class ValueTest(unittest.TestCase):
         limits = {"rate_limit": RateLimit(0), "default_key_limit": RateLimit()}
         mask = build_update_mask(encode_queue(limits))
         self.assertEqual(mask, "rateLimit.maxDispatchesPerSecond,defaultKeyLimit")
+
+    def test_a_policy_that_was_read_is_written_back_whole(self) -> None:
+        read = decode(RateLimit, {"maxDispatchesPerSecond": 50})
+        fields = ("maxDispatchesPerSecond", "maxBurstSize", "maxConcurrentDispatches")
+        for one in (read, pickle.loads(pickle.dumps(read)), replace(read, max_burst_size=2)):
+            mask = build_update_mask(encode_queue({"rate_limit": one}))
+            self.assertCountEqual(mask.split(","), [f"rateLimit.{name}" for name in fields])
 
     def test_a_newer_server_is_understood(self) -> None:
         answer = {

@@ -8,6 +8,7 @@ class Policy:
 
     `DeadLetterPolicy(disabled=False)` equals `DeadLetterPolicy()`, yet as an update only the first
     is about `disabled`. The names are kept in a slot, so that `vars` shows only the fields.
+    A policy that comes from a response or from `dataclasses.replace` was given all its fields.
     """
 
     __slots__ = ("_given",)

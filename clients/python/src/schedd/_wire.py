@@ -158,7 +158,9 @@ def _decode_dataclass(shape: type, json: Json) -> Any:
         if value is not None and name in decoders:
             key, decode_field = decoders[name]
             fields[key] = decode_field(value)
-    return shape(**fields)
+    decoded = shape(**fields)
+    # A response leaves out zero values, yet writing a policy back must restore those too.
+    return shape(**vars(decoded)) if isinstance(decoded, Policy) else decoded
 
 
 @functools.lru_cache(maxsize=256)
