@@ -247,7 +247,7 @@ test("the Node client's updates keep the other fields of a policy, and {} resets
   assert.partialDeepStrictEqual(quotas, { maxQueues: 7, maxSchedules: 8 })
 })
 
-test('UPDATE-2: over REST, false, 0 and an empty list are changes', async () => {
+test('UPDATE-2: over REST, false, 0 and [] inside a policy or spec are changes', async () => {
   const queues = 'namespaces/default/queues'
   const stored = { deadLetterPolicy: { disabled: true }, rateLimit, jitter }
   await callRest('POST', queues, { queue: { queueId: 'zeros', ...stored } })
@@ -263,14 +263,19 @@ test('UPDATE-2: over REST, false, 0 and an empty list are changes', async () => 
 
   const { update } = await createSchedule({ cron, timeZone, excludeTimes: times })
   assert.deepEqual((await update({ spec: { cron, excludeTimes: [] } })).spec, { cron, timeZone })
+})
+
+test("UPDATE-2: the zero values of a resource's own fields count as not sent", async () => {
+  const { update } = await createSchedule({ cron }, { maxRuns: 3 })
+  assert.equal(Number((await update({ description, maxRuns: 0 }))['maxRuns']), 3)
+  await assert.rejects(update({ maxRuns: 0 }), /names no field/)
+  assert.equal((await update({ maxRuns: 0 }, 'maxRuns'))['maxRuns'], undefined)
 
   const tasks = 'namespaces/default/tasks'
   await callRest('POST', tasks, { task: { taskId: 'zeros', ...work, delay: '9000s' } })
-  // Generated clients send null or an empty list for what their caller has not set.
   const task = { priority: 0, metadata: { a: 'b' }, labels: {}, retryPolicy: null }
   const after = (await callRest('PATCH', `${tasks}/zeros`, { task }))['task'] as Json
-  assert.equal(after['priority'], undefined)
-  assert.partialDeepStrictEqual(after, { labels, retryPolicy })
+  assert.partialDeepStrictEqual(after, { priority: 3, labels, retryPolicy })
 })
 
 test('over gRPC, a policy of only zero values is refused beside another change too', async () => {
@@ -320,4 +325,19 @@ test('a day among the excluded times does not drop the excluded days', async () 
   assert.deepEqual(both.excludeDates, [first, second])
   const { spec } = await update({ spec: { ...dropping, excludeDates: [] } })
   assert.deepEqual(spec['excludeDates'], [second])
+})
+
+test('new excluded times are refused unless the update says what becomes of the days', async () => {
+  const excludeDates = ['2029-01-02']
+  const { scheduleId, update } = await createSchedule({ cron, excludeTimes: excludeDates })
+  const advice = /2029-01-02: give exclude(D|_d)ates too/
+  for (const excludeTimes of [[], times]) {
+    await assert.rejects(client.schedules.update(scheduleId, { excludeTimes }), advice)
+    await assert.rejects(update({ spec: { excludeTimes } }), advice)
+  }
+  const masked = await update({ spec: { excludeTimes: times } }, 'spec.excludeTimes')
+  assert.partialDeepStrictEqual(masked.spec, { excludeTimes: times, excludeDates })
+  const none = { excludeTimes: [], excludeDates: [] }
+  const cleared = await client.schedules.update(scheduleId, none)
+  assert.deepEqual([cleared.excludeTimes, cleared.excludeDates], [[], []])
 })

@@ -23,10 +23,11 @@ export async function completeTimesMask(
   update: TimesUpdate,
   read: () => Promise<Schedule | undefined>,
 ): Promise<string[]> {
-  const movedDates = update.namesDates ? [] : (update.spec?.excludeDates ?? [])
-  if (movedDates.length === 0 && !mayReplaceTiming(update)) return [...update.paths]
+  const mayMissDates = update.paths.includes('spec.exclude_times') && !update.namesDates
+  if (!mayMissDates && !mayReplaceTiming(update)) return [...update.paths]
   const stored = await read()
-  if (movedDates.length > 0) assertKeepsDates(stored?.spec?.excludeDates ?? [], movedDates)
+  if (mayMissDates)
+    assertKeepsDates(stored?.spec?.excludeDates ?? [], update.spec?.excludeDates ?? [])
   const nowMs = estimatePresent(stored, wallMs())
   const { conflict, cleared } = planTimingChange(stored?.spec, update, nowMs)
   if (conflict === undefined) return [...update.paths, ...cleared]
@@ -35,12 +36,13 @@ export async function completeTimesMask(
 }
 
 /**
- * A read returns whole days in `excludeDates`. A caller who appends a day to the `excludeTimes` that
- * it has read would thus replace the earlier days without having seen them.
+ * Refuses new `excludeTimes` that leave out an excluded day, which could stay or go. A read returns
+ * the days in `excludeDates`, so a caller who appends to the `excludeTimes` that it has read means
+ * to keep them. A caller who once gave them in `excludeTimes`, and now gives `[]`, means to drop them.
  */
 function assertKeepsDates(stored: readonly string[], given: readonly string[]): void {
   const dropped = stored.find((date) => !given.includes(date))
   if (dropped === undefined) return
   const advice = 'give excludeDates too, with the days that stay, or as []'
-  throw invalidArgument('excludeTimes', `would replace the excluded day ${dropped}: ${advice}`)
+  throw invalidArgument('excludeTimes', `leaves out the excluded day ${dropped}: ${advice}`)
 }

@@ -247,8 +247,11 @@ class LiveTest(unittest.TestCase):
         changed = schedules.update("u", every=HOUR)
         spec = changed.spec
         self.assertEqual(spec and (len(spec.cron), len(spec.times)), (0, 1))
-        with self.assertRaisesRegex(SchedulerError, "2099-03-09: give exclude_dates too"):
-            schedules.update("u", exclude_times=[date(2099, 3, 8)])
+        for excluded in ([date(2099, 3, 8)], extra, []):
+            with self.assertRaisesRegex(SchedulerError, "2099-03-09: give exclude_dates too"):
+                schedules.update("u", exclude_times=excluded)
+        spec = schedules.update("u", exclude_times=[], exclude_dates=[]).spec
+        self.assertEqual(spec and spec.exclude_dates, [])
         schedules.delete("u")
         queues.create("u", rate_limit=RateLimit(5, max_concurrent_dispatches=3))
         limit = queues.update("u", rate_limit=RateLimit(9)).rate_limit or RateLimit()

@@ -138,6 +138,14 @@ function inferMask(v: Violations, change: MaskedChange<object>): string[] {
     return sent
   })
   if (message !== 'Schedule') return paths
+  // A schedule can be created with its days among `excludeTimes`, but they are stored in a list of
+  // their own. Whoever replaces only the times may or may not mean to drop the days too.
+  const [day] = (current as ScheduleParts).spec?.excludeDates ?? []
+  if (day && paths.includes('spec.exclude_times') && !paths.includes('spec.exclude_dates')) {
+    const advice =
+      'give exclude_dates too, with the days that stay, or name the lists in update_mask'
+    v.add('schedule.spec.exclude_times', `leaves out the excluded day ${day}: ${advice}`)
+  }
   const update = { spec: (changes as ScheduleParts).spec, paths }
   const { conflict, cleared } = planTimingChange((current as ScheduleParts).spec, update, nowMs)
   if (conflict !== undefined) {

@@ -1,6 +1,7 @@
 // Protobuf cannot tell false, 0 or an empty list from a field that was left out, but JSON can. The
 // REST gateway therefore notes the zero values of an update on its resource, for field-mask.ts.
-//   UPDATE-2. Over REST, an update without a mask applies the zero values that its body spells out.
+//   UPDATE-2. Over REST, an update without a mask applies the zero values that its body spells out
+//       inside a spec, a template or a policy. Those of the resource itself count as not sent.
 
 import protobuf from 'protobufjs'
 import { internalRoot, isFieldSet, type JsonValue, snakeCase } from '#proto'
@@ -24,20 +25,14 @@ export function noteSentZeros(requestName: string, json: Members, request: objec
   const body = readMember(json, field)
   if (!isObject(body)) return request
   const resource = (request as Message)[field.name] as Message
-  // Generated clients send an empty list, map or text for a resource's unset fields, and some send
-  // a zero value for every field. Neither may wipe out the resource's other settings.
-  const isGenerated = type.fieldsArray
-    .filter((one) => one.getOption('(google.api.field_behavior)') !== 'OUTPUT_ONLY')
-    .every((one) => readMember(body, one) !== undefined)
+  // A struct without `omitempty` sends `maxRuns: 0` beside the one field that its caller has set,
+  // which must not remove the limit.
   const paths = type.fieldsArray
-    .filter((one) => listMergedFields(one) !== undefined || (!isGenerated && isNumberOrFlag(one)))
+    .filter((one) => listMergedFields(one) !== undefined)
     .flatMap((one) => listZeroPaths(one, body, resource))
   if (paths.length === 0) return request
   return { ...request, [field.name]: { ...resource, [sentZeros]: paths } }
 }
-
-const isNumberOrFlag = ({ repeated, map, type, resolvedType }: protobuf.Field): boolean =>
-  !(repeated || map || ['string', 'bytes'].includes(type) || resolvedType instanceof protobuf.Type)
 
 /** A null counts as not sent, as in ProtoJSON. An empty policy is named whole, which resets it. */
 function listZeroPaths(field: protobuf.Field, json: Members, message: Message): string[] {

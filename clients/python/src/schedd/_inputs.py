@@ -142,13 +142,14 @@ def plan_timing_change(schedule: Json, spec: Json) -> list[str]:
 
 
 def check_kept_dates(stored: Json, moved: Collection[str]) -> None:
-    """Refuses dates in `exclude_times` that would replace other excluded days.
+    """Refuses new `exclude_times` that leave out an excluded day, which could stay or go.
 
-    A read returns those in `exclude_dates`, so a caller who appends to `exclude_times` misses them.
+    A read returns the days in `exclude_dates`, so a caller who appends to `exclude_times` means to
+    keep them. A caller who once gave them in `exclude_times`, and now gives [], means to drop them.
     """
     if dropped := [one for one in stored.get("excludeDates", ()) if one not in moved]:
         advice = "give exclude_dates too, with the days that stay, or as []"
-        problem = f"would replace the excluded day {dropped[0]}"
+        problem = f"leaves out the excluded day {dropped[0]}"
         raise invalid_argument("exclude_times", f"{problem}: {advice}")
 
 

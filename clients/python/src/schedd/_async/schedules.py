@@ -120,11 +120,11 @@ class AsyncSchedules:
         """
         schedule = encode_schedule(changes)
         spec = schedule.get("spec", {})
-        moved_dates = None if "exclude_dates" in changes else spec.get("excludeDates")
-        if moved_dates or list_unnamed_timing(spec):
+        may_miss_dates = "exclude_times" in changes and "exclude_dates" not in changes
+        if may_miss_dates or list_unnamed_timing(spec):
             stored = await self._find(schedule_id)
-            if moved_dates:
-                check_kept_dates(stored.get("spec", {}), moved_dates)
+            if may_miss_dates:
+                check_kept_dates(stored.get("spec", {}), spec.get("excludeDates", ()))
             spec |= dict.fromkeys(plan_timing_change(stored, spec))
         body = {
             "schedule": {**schedule, "etag": etag},
