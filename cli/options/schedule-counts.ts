@@ -1,6 +1,5 @@
 // Says how many tasks a change to schedules affects, before the change is made.
 
-import { apiLimits } from '#proto/limits'
 import type { RequestOf } from '#sdk'
 import { announce, type Count, countTasks } from './bulk.ts'
 import type { ScheduleFilter } from './schedule-filter.ts'
@@ -65,6 +64,7 @@ export async function announceBackfill(
     if (operation?.state !== 'OPERATION_STATE_SUCCEEDED') {
       throw new Error(operation?.error?.message ?? 'the dry run has not finished')
     }
+    const { apiLimits } = await import('#proto')
     const count = Number(operation.succeededCount)
     isAccepted = count <= (Number(request.maxAffected) || apiLimits.backfillCountDefault)
     return { count }
