@@ -56,6 +56,20 @@ test('only what was changed is sent, and the rest is kept', () => {
   ])
 })
 
+test('a new catch-up mode is sent with the bounds that the form shows', () => {
+  const catchup = { mode: 'CATCHUP_MODE_ONCE', window: '86400s', maxCatchupRuns: 100 } as const
+  const before = { ...stored, catchup }
+  const typed = { ...scheduleToFormValues(before), 'catchup.mode': 'all' }
+  assert.deepEqual(buildScheduleChange(before, typed), {
+    schedule: { catchup: { mode: 'CATCHUP_MODE_ALL', window: '1d', maxCatchupRuns: '100' } },
+    updateMask: 'catchup.mode,catchup.window,catchup.maxCatchupRuns',
+  })
+  assert.match(
+    updateCommand(before, typed),
+    / --catchup all --catchup-window 1d --catchup-max 100$/,
+  )
+})
+
 test('a target is replaced only by one of another kind, and keeps its headers', () => {
   assert.deepEqual(edit(stored, { [target]: 'worker' }), [
     target,

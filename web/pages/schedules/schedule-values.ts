@@ -38,6 +38,8 @@ const changes: Record<string, Partial<table.Setting>> = {
   'spec.endTime': { paths: ['spec.endTime', 'spec.endDate'] },
   'spec.excludeTimes': { paths: ['spec.excludeTimes', 'spec.excludeDates'] },
   bufferLimit: { isFor: ({ overlapPolicy }) => overlapPolicy === 'buffer-all', isHalf: false },
+  // If a new mode came alone, the server would replace the bounds that the form shows by its defaults.
+  'catchup.mode': { paths: ['catchup.mode', 'catchup.window', 'catchup.maxCatchupRuns'] },
   // Replace the whole jitter, so that clearing this field makes the queue's jitter apply again.
   'jitter.max': { paths: ['jitter'] },
   'jitter.mode': showWhenFilled('jitter.max'),
