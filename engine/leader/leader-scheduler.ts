@@ -10,6 +10,7 @@
 //   LEADER-1. The scheduler holds no durable state: it only proposes, and the machine decides.
 
 import { type NodeId, nodeOf } from '#base/brand'
+import { rulesSince } from '#base/feature-levels'
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import type { Command } from '#machine'
 import { Auditor } from '#engine/dispatch/pass/auditor'
@@ -73,7 +74,9 @@ export class LeaderScheduler {
       },
     })
     this.auditor = new Auditor(this.grants, options)
-    this.schedules = new ScheduleDriver({ due, clock, cache, warn, pauses })
+    const lacksOutcomes = (): boolean =>
+      options.replica.machine.level < rulesSince.schedulesRememberOccurrences
+    this.schedules = new ScheduleDriver({ due, clock, cache, warn, pauses, lacksOutcomes })
     options.replica.listen({
       applied: (_entry, summary) => {
         if (!this.leading) return

@@ -24,6 +24,7 @@ export {
   readTaskOrBufferedRun,
 } from './schedules/buffered-runs.ts'
 export { describeOutcome, wasPassedOver } from './schedules/describe-outcome.ts'
+export { needsOutcomesToCatchUp } from './schedules/early-runs.ts'
 export { outcomeListKeys } from './schedules/remembered-outcomes.ts'
 export * from './records/outcome-records.ts'
 export { lastFailure, lastFailureKind } from './attempts/last-failure.ts'

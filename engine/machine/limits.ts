@@ -83,6 +83,8 @@ export const limits = {
   runAgeMsMax: 3 * 86_400_000,
   /** A catch-up window of this length always includes the newest missed occurrence. */
   catchupWindowMsDefault: 86_400_000,
+  /** The widest catch-up window, which is the default of the mode ALL. */
+  catchupWindowMsMax: 366 * 86_400_000,
   /**
    * How many redriven runs may wait for other runs of one schedule. Further redrives are refused.
    */

@@ -31,6 +31,7 @@ import {
   notFound,
   readRun,
   readBufferMax,
+  readLacksOutcomes,
   readSchedule,
   type ReadSchedule,
   type ScheduleMethods,
@@ -43,7 +44,7 @@ import { runsLeft } from './schedule-output.ts'
 
 type OverlapName = MessageOutputs['TriggerScheduleRequest']['overlapPolicy']
 export type Overlap = SchedulePolicy['overlap']
-type Moment = Pick<StepBounds, 'nowMs' | 'allowsOwedRuns'>
+type Moment = Pick<StepBounds, 'nowMs' | 'allowsOwedRuns' | 'lacksOutcomes'>
 type Run = Extract<StepItem, { type: 'run' }>
 
 /** The maximum number of times to examine when counting the runs that a resume will start. */
@@ -74,7 +75,8 @@ export const scheduleActionMethods: ScheduleMethods = {
     const read = await readSchedule(context, request, call)
     const resume = { atMs: context.clock.wallMs(), catchUp: request.catchUp, isManual: true }
     const times = request.catchUp ? tryCompileTimes(context, read.schedule) : undefined
-    const moment = { nowMs: resume.atMs, allowsOwedRuns: true }
+    const lacksOutcomes = request.catchUp && (await readLacksOutcomes(context, read, call))
+    const moment = { nowMs: resume.atMs, allowsOwedRuns: true, lacksOutcomes }
     const meetsRepairs = request.catchUp && (await wouldWaitForRepairs(context, read, call))
     const bufferMax = await readBufferMax(context, read, call)
     const releasedCount = countReleasedRuns(read.schedule, times, moment, {

@@ -19,6 +19,7 @@ import {
   type Command,
   buildInitialTask,
   lifeOf,
+  needsOutcomesToCatchUp,
   occurrenceKey,
   type Outcome,
   type RunOrigin,
@@ -143,6 +144,16 @@ export async function readBufferMax(
   const { tasks } = await readShard(context, shard, { tasks: keys }, call)
   const readRun = (nominalMs: number) => tasks[life.runs.indexOf(nominalMs)]
   return isBeingBackfilled(life, readRun) ? limits.bufferedRunsMax : bufferMax
+}
+
+/** Returns whether the leader narrows the schedule's catch-up for lack of outcomes (OUTCOME-8). */
+export async function readLacksOutcomes(
+  context: ShardContext,
+  { shard, key, schedule }: ReadSchedule,
+  call: CallContext,
+): Promise<boolean> {
+  if (!needsOutcomesToCatchUp(lifeOf(schedule))) return false
+  return (await readShard(context, shard, { outcomesOf: key }, call)).remembered === undefined
 }
 
 export async function writeSchedule(

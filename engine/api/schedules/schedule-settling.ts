@@ -40,6 +40,7 @@ export function planSettlingStep(
   context: ScheduleContext,
   schedule: ScheduleRecord,
   nowMs: number,
+  lacksOutcomes: boolean,
 ): ScheduleStep | undefined {
   if (!isDue(schedule, nowMs)) return undefined
   const times = tryCompileTimes(context, schedule)
@@ -47,7 +48,7 @@ export function planSettlingStep(
   // evaluated.
   if (times === undefined) return undefined
   const bounds = { nowMs, runsMax: settleRunsMax, looksMax: settleLooksMax }
-  const { step } = planStep(schedule, times, { ...bounds, allowsOwedRuns: true })
+  const { step } = planStep(schedule, times, { ...bounds, allowsOwedRuns: true, lacksOutcomes })
   if (!isDue(step, nowMs) || !schedule.paused) return step
   throw new SchedulerError(
     'OVERLOADED',

@@ -25,6 +25,7 @@ import {
   requireWrittenSchedule,
   locateSchedule,
   notFound,
+  readLacksOutcomes,
   type ReadSchedule,
   type ScheduleContext,
   buildScheduleReply,
@@ -149,7 +150,8 @@ async function tryUpdate(
   // resume may still catch up on them.
   const pausedAtMs = keepsTimes ? lifeOf(schedule).pause?.atMs : undefined
   const untilMs = pausedAtMs === undefined ? nowMs : Math.min(nowMs, pausedAtMs - 1)
-  const step = planSettlingStep(context, schedule, untilMs)
+  const lacksOutcomes = isDue(schedule, untilMs) && (await readLacksOutcomes(context, read, call))
+  const step = planSettlingStep(context, schedule, untilMs, lacksOutcomes)
   if (step !== undefined && isDue(step, untilMs) && !update.validateOnly) {
     // More occurrences are due than one step can settle, so commit this step and start over. The
     // shard's leader may propose a step too, in which case the first to commit wins.

@@ -57,6 +57,9 @@ export function explainTime(subject: Subject, atMs: number): Explanation[] {
 
 function explainKnownTime({ schedule, page }: Subject, atMs: number): Explanation | undefined {
   const found = page.occurrences.find(({ nominalMs }) => nominalMs === atMs)
+  // A trigger that was cancelled early leaves its time to the schedule (OUTCOME-5).
+  const isWithdrawn = found?.outcome?.state === 'CANCELLED' && found.outcome.isPassedOver === true
+  if (isWithdrawn && atMs > lifeOf(schedule).settledMs) return undefined
   // Without outcomes, a range of skips may still cover a time that was backfilled later. The
   // schedule's last success or failure knows better then.
   const isSkip = found?.task?.state === 'SKIPPED'

@@ -4,6 +4,7 @@
 
 import type { TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
+import { rulesSince } from '#base/feature-levels'
 import { createPrng } from '#base/prng'
 import { ActivePauses } from '#engine/catalog/active-pauses'
 import { decodeOperation, type OperationMessage } from '#engine/catalog/operation-record'
@@ -113,6 +114,7 @@ export class ScheduleFixture {
       clock,
       cache: new ScheduleCache({ calendars, random }),
       pauses: new ActivePauses({ table: () => store.table }, clock),
+      lacksOutcomes: () => shard.replica.machine.level < rulesSince.schedulesRememberOccurrences,
       warn: (message) => this.warnings.push(message),
     })
     const warn = (message: string): void => {

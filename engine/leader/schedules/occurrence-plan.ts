@@ -17,6 +17,7 @@ import {
   computeMoveDaysMax,
   findReasonAt,
   lifeOf,
+  needsOutcomesToCatchUp,
   type PinnedDays,
   type ScheduleLife,
   type ScheduleRecord,
@@ -52,6 +53,8 @@ export interface StepBounds {
    * (SCHEDULE-12). It is false only for plans that make no late runs.
    */
   readonly allowsOwedRuns: boolean
+  /** True while the feature level keeps no outcomes, which can narrow a catch-up (OUTCOME-8). */
+  readonly lacksOutcomes?: boolean
 }
 
 export interface PlannedStep {
@@ -381,6 +384,16 @@ class StepPlanner {
   // ----------------------------------------------------------------------------------- catch-up
 
   private get catchUpWindowMs(): number {
+    return this.isWindowNarrowed ? apiLimits.catchupWindowMsDefault : this.fullWindowMs
+  }
+
+  /** Whether older times may have been backfilled without leaving a trace (OUTCOME-8). */
+  private get isWindowNarrowed(): boolean {
+    if (this.bounds.lacksOutcomes !== true || !needsOutcomesToCatchUp(this.life)) return false
+    return this.fullWindowMs > apiLimits.catchupWindowMsDefault
+  }
+
+  private get fullWindowMs(): number {
     const { startDeadlineMs } = this.schedule.template
     return computeCatchUpWindowMs(this.life.policy, startDeadlineMs, this.times.stored.jitter.maxMs)
   }
@@ -424,7 +437,7 @@ class StepPlanner {
   private findCatchUpWindowStart(timeMs: number, missedUntilMs: number): number {
     const { catchupWindowMs } = this.life.policy
     const fromMs = Math.max(timeMs, this.bounds.nowMs - this.catchUpWindowMs)
-    const isDefault = catchupWindowMs === apiLimits.catchupWindowMsDefault
+    const isDefault = catchupWindowMs === apiLimits.catchupWindowMsDefault || this.isWindowNarrowed
     if (!isDefault || fromMs === timeMs) return fromMs
     return Math.min(fromMs, this.findStartOfNewest(timeMs, missedUntilMs, 1) ?? fromMs)
   }

@@ -43,6 +43,8 @@ export interface ScheduleDriverOptions {
   readonly cache: ScheduleCache
   /** The pauses in force. Without them, nothing counts as paused. */
   readonly pauses?: Pick<ActivePauses, 'pausedScopeOf' | 'isPausedOnPurpose'>
+  /** See `StepBounds.lacksOutcomes`. */
+  readonly lacksOutcomes?: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -82,6 +84,7 @@ export class ScheduleDriver {
         runsMax: runsMax - runs,
         looksMax: Math.min(looksMax - looks, stepLimits.looksMax),
         allowsOwedRuns: true,
+        lacksOutcomes: this.options.lacksOutcomes?.() === true,
       })
       if (planned === undefined) continue
       const held = this.isHeld(schedule) ? { ...planned.step, isHeld: true } : planned.step

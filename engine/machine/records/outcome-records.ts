@@ -18,7 +18,10 @@ export interface OccurrenceOutcome {
   readonly endedAtMs: number
   readonly source: RunSource
   readonly attemptCount: number
-  /** True if it was skipped, expired or replaced before any of its work began. */
+  /**
+   * True if none of its work began, and it was skipped, expired, replaced, or cancelled before its
+   * nominal time.
+   */
   readonly isPassedOver?: boolean | undefined
   /** True if a rerun's copy has completed in the run's place. */
   readonly isRerun?: boolean | undefined

@@ -11,8 +11,23 @@ import type { RunOrigin, TaskRecord } from '../records/records.ts'
  * Returns whether an occurrence was skipped, expired or replaced before any of its work began. A
  * backfill may replace such a record.
  */
-export function wasPassedOver({ state, endReason, attemptCount, extra }: TaskRecord): boolean {
+export function wasPassedOver(task: TaskRecord): boolean {
+  const { state, endReason } = task
   if (state !== 'SKIPPED' && state !== 'EXPIRED' && endReason !== 'REPLACED') return false
+  return didNoWork(task)
+}
+
+/**
+ * Returns whether somebody triggered a future time, and cancelled that run before it did any work.
+ * That takes back the trigger, and must not cost the occurrence once its time has come.
+ */
+function wasWithdrawnEarly(task: TaskRecord): boolean {
+  const { state, endedAtMs, origin } = task
+  if (state !== 'CANCELLED' || origin?.run?.source !== 'MANUAL') return false
+  return endedAtMs < origin.nominalMs && didNoWork(task)
+}
+
+function didNoWork({ attemptCount, extra }: TaskRecord): boolean {
   // A rerun has made a copy of it, which does the work.
   if (extra?.lineage !== undefined) return false
   // An attempt that was snoozed or given back is not counted, but it may have done some work.
@@ -45,7 +60,7 @@ export function describeOutcome(task: TaskRecord): OccurrenceOutcome {
   const error = describeError(task)
   return {
     ...ended,
-    ...(wasPassedOver(task) && { isPassedOver: true }),
+    ...((wasPassedOver(task) || wasWithdrawnEarly(task)) && { isPassedOver: true }),
     ...(isKnownDone(task) && { hasLateSuccess: true }),
     ...skip,
     ...(error && { error }),

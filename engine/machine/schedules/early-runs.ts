@@ -5,14 +5,20 @@
 //       run ended. Only a time that was passed over is still open.
 //   OUTCOME-6. A time whose early run may have been forgotten is skipped as PAUSED. That is the one
 //       reason which a backfill does not take for proof that the time has not run.
+//   OUTCOME-8. Runs whose records went below feature level 17 have left no outcomes. If a schedule
+//       has had manual or backfilled runs, the default window of ALL therefore covers only as much
+//       of that period as in 0.12.0: the last day, and the newest missed time. Below that level the
+//       leader narrows the window, and from then on this file skips the older times.
 // Reading the outcomes at every fire would slow a peak down, so the schedule's record says up to
 // which time that is necessary.
 
 import type { ScheduleStep, StepItem } from '../command.ts'
 import { isRuleActive } from '../level.ts'
+import { limits } from '../limits.ts'
 import {
   type BufferedRun,
   isOwn,
+  lifeOf,
   type ScheduleLife,
   type ScheduleRecord,
 } from '../records/schedule-records.ts'
@@ -29,6 +35,12 @@ export function noteIfEarly(
   return isRuleActive(state, 'schedulesRememberOccurrences')
     ? { lastEarlyRunMs: nominalMs }
     : undefined
+}
+
+/** Returns whether the schedule's catch-up is safe only for times that have outcomes (OUTCOME-8). */
+export function needsOutcomesToCatchUp({ policy, counts }: ScheduleLife): boolean {
+  const isWidest = policy.catchup === 'ALL' && policy.catchupWindowMs === limits.catchupWindowMsMax
+  return isWidest && counts.runs > counts.ownRuns
 }
 
 /** Returns whether the step decides a time that may have run early. */
@@ -53,18 +65,32 @@ export function findEarlyItems(
   if (!remembered) return undefined
   const runs = remembered.outcomes.filter(({ isPassedOver }) => isPassedOver !== true)
   const times = new Set(runs.map(({ nominalMs }) => nominalMs))
+  const unknownUntilMs = needsOutcomesToCatchUp(lifeOf(schedule))
+    ? Math.min(remembered.keptFromMs, findNarrowWindowStart(state, step))
+    : 0
   const early = new Map<StepItem, StepItem | 'HAS_RUN'>()
   for (const item of step.items) {
     if (item.type === 'skip' && item.count > 1) continue
     const timeMs = lastTimeOf(item)
-    if (times.has(timeMs)) early.set(item, 'HAS_RUN')
     // The schedule has not reached this time, so only early runs can have pushed its outcome out.
-    else if (timeMs < remembered.forgottenUntilMs && (item.type === 'run' || item.isMissed)) {
+    const isForgotten =
+      timeMs < remembered.forgottenUntilMs && (item.type === 'run' || item.isMissed)
+    if (times.has(timeMs)) early.set(item, 'HAS_RUN')
+    else if (isForgotten || (timeMs < unknownUntilMs && item.type === 'run')) {
       const span = { firstMs: timeMs, lastMs: timeMs, count: 1 }
       early.set(item, { type: 'skip', ...span, reason: 'PAUSED', isMissed: false })
     }
   }
   return early
+}
+
+/** Returns where a window of one day would start. It always includes the newest missed time. */
+function findNarrowWindowStart(state: State, step: ScheduleStep): number {
+  const { items, backlog, nextNominalMs } = step
+  const dayAgoMs = (backlog?.untilMs ?? state.clockMs) - limits.catchupWindowMsDefault
+  if (backlog !== undefined && nextNominalMs < backlog.missedUntilMs) return dayAgoMs
+  const newest = items.findLast(isMissed)
+  return newest === undefined ? 0 : Math.min(dayAgoMs, lastTimeOf(newest))
 }
 
 function isMissed(item: StepItem): boolean {

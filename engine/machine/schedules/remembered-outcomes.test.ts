@@ -247,6 +247,41 @@ test('a catch-up leaves out a time that ran early before the upgrade (OUTCOME-5)
   assert.equal(shard.shell.machine.taskCount, 0)
 })
 
+test('a catch-up of a year does not reach the times that may have run before the upgrade (OUTCOME-8)', () => {
+  const dayMs = 86_400_000
+  const listRunDays = (catchupWindowMs: number, isBackfilled: boolean, days: number[]) => {
+    const shard = new Shard(16)
+    const fields = { key, spec: plain.spec, template: plain, nextNominalMs: dayMs, requestHash: 0 }
+    const created = createPlainSchedule(fields)
+    const policy = { ...created.policy, catchup: 'ALL', catchupWindowMs } as const
+    shard.apply({ ...created, policy })
+    shard.advance(4 * dayMs)
+    if (isBackfilled) {
+      const runs = [{ nominalMs: dayMs, fireAtMs: 1 }]
+      shard.apply({ type: 'TriggerSchedule', ...target, source: 'BACKFILL', runs, isExact: true })
+      shard.run(idAt(dayMs))
+      shard.apply({
+        type: 'DeleteTask',
+        ...buildWriteTarget(idAt(dayMs)),
+        force: true,
+        memoryMs: 0,
+      })
+    }
+    shard.apply({ type: 'RaiseLevel', level: 17 })
+    const times = { nominalMs: 4 * dayMs, fireAtMs: 4 * dayMs, nextNominalMs: 5 * dayMs }
+    const fired = fireOccurrence({ key, expectedVersion: 1, ...times })
+    const items = days.map(
+      (day): StepItem => ({ type: 'run', nominalMs: day * dayMs, fireAtMs: 1, source: 'CATCHUP' }),
+    )
+    shard.apply({ ...fired, step: { ...fired.step, expectedNextMs: dayMs, items } })
+    return days.filter((day) => shard.task(idAt(day * dayMs)).state !== 'SKIPPED')
+  }
+  assert.deepEqual(listRunDays(366 * dayMs, true, [1, 2]), [2])
+  assert.deepEqual(listRunDays(366 * dayMs, true, [1, 2, 3.25, 3.5]), [3.25, 3.5])
+  assert.deepEqual(listRunDays(366 * dayMs, false, [1, 2]), [1, 2])
+  assert.deepEqual(listRunDays(7 * dayMs, true, [2, 2.5]), [2, 2.5])
+})
+
 test('neither a trigger nor a backfill takes the time of a success (OUTCOME-7)', () => {
   const shard = new Billing()
   for (const nominalMs of [2_000, 3_000]) shard.fire(nominalMs, 'SUCCEEDED')

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { startOperation } from '#engine/api/operations/operation-service'
 import { runId, runOperation } from '#engine/api/testing/run-actions'
-import { createTestSchedule, minuteMs, type Page } from '#engine/api/testing/schedule-requests'
+import { at, createTestSchedule, minuteMs, type Page } from '#engine/api/testing/schedule-requests'
 import { latestLevel } from '#machine'
 import { scheduleId, setUp } from './testing/backfill-fixture.ts'
 
@@ -256,6 +256,48 @@ test('a resume does not run a backfilled time that was cancelled in the buffer (
   await call('ScheduleService/ResumeSchedule', { scheduleId, catchUp: true })
   await node().lead()
   assert.deepEqual(readLife().runs, [])
+})
+
+for (const isBackfilled of [true, false]) {
+  test(`below level 17, a catch-up looks back one day if a backfill has run: ${isBackfilled} (OUTCOME-8)`, async (t) => {
+    const scene = await start(t, 16, { catchup: { mode: 'CATCHUP_MODE_ALL' } })
+    const { node, call, changeTimes, pause, backfill, awaitEnd, complete, remove } = scene
+    await changeTimes(2 * dayMinutes * 60)
+    await pause()
+    const firstMs = node().shard.replica.machine.readSchedule('default/s')?.nextNominalMs ?? 0
+    const first = (firstMs - scene.startMs) / minuteMs
+    await node().pass((first + 3.5 * dayMinutes) * minuteMs)
+    if (isBackfilled) {
+      await awaitEnd(await backfill(first, first))
+      await complete(1)
+      await remove(first)
+    }
+    const expected = [first, first + 2 * dayMinutes].slice(isBackfilled ? 1 : 0)
+    const request = { scheduleId, catchUp: true }
+    const answer = await call<{ releasedCount: unknown }>('ScheduleService/ResumeSchedule', request)
+    assert.equal(Number(answer.releasedCount), expected.length)
+    await node().lead()
+    assert.equal(await complete(expected.length), expected.join(' '))
+  })
+}
+
+test('a trigger that was cancelled before its time leaves that time open (OUTCOME-5)', async (t) => {
+  const { call, startMs, pass, skip, remove, dryRun, readLife } = await start(t)
+  for (const minute of [1, 2]) {
+    const nominalMs = startMs + minute * minuteMs
+    await call('ScheduleService/TriggerSchedule', { scheduleId, nominalTime: at(nominalMs) })
+    await call('TaskService/CancelTask', { taskId: runId(nominalMs) })
+    await remove(minute)
+  }
+  const { explanations } = await call<{ explanations: { code: string }[] }>(
+    'ScheduleService/ExplainSchedule',
+    { scheduleId, atTime: at(startMs + minuteMs) },
+  )
+  assert.equal(explanations[0]?.code, 'WILL_RUN')
+  await pass(1)
+  assert.deepEqual(readLife().runs, [startMs + minuteMs])
+  await skip(1)
+  assert.equal(await dryRun(2, 2), '1, MISSED 1')
 })
 
 for (const mode of ['ALL', 'SKIP']) {
