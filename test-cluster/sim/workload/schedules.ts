@@ -256,8 +256,8 @@ export class Schedules {
     for (const story of this.own) {
       if (story.deletion !== undefined) continue
       const last = story.pauses.at(-1)
-      // A resume that was given up during an outage has left the schedule paused, too.
-      const mayBePaused = last?.type === 'pause' || last?.outcome === 'refused'
+      // A resume that was given up during an outage may have left the schedule paused, too.
+      const mayBePaused = last !== undefined && (last.type === 'pause' || last.outcome !== 'done')
       if (mayBePaused) await this.resume(story, { isFirm: true })
       // Delete buffering schedules more often, to test that their buffered runs end with them.
       const oneIn = story.overlap.startsWith('BUFFER') ? 2 : 8
