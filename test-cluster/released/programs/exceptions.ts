@@ -18,6 +18,8 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
     dropped: {
       "another job's schedule and an option that is not inherited warn, or are refused if strict":
         refusedSchedules,
+      "tasks that are named after runs are neither listed nor removed with their schedule's runs":
+        'the list of occurrences now also has the runs whose records are gone',
     },
   },
   python: {
