@@ -442,7 +442,7 @@ export const fieldRows: FieldTable = {
     },
     window: {
       flag: '--catchup-window <duration>', help: 'skip occurrences missed longer ago than this',
-      label: 'Catch up as far back as', hint: '1d, or 366d for all',
+      label: 'Catch up as far back as', hint: '1d, or a year for all',
     },
     maxCatchupRuns: {
       flag: '--catchup-max <count>', help: 'with --catchup all: run only this many, the newest',

@@ -208,6 +208,8 @@ export const apiLimits = {
   catchupWindowMsDefault: dayMs,
   catchupWindowMsMin: 10 * secondMs,
   catchupWindowMsMax: 366 * dayMs,
+  /** The default of the mode ALL is an hour less, so that a stored window shows who chose it. */
+  catchupWindowMsOfAll: 366 * dayMs - 3_600_000,
   /** This is stored for the modes that do not use it. ALL defaults to the maximum. */
   catchupRunsDefault: 100,
   catchupRunsMax: 10_000,

@@ -83,8 +83,8 @@ export const limits = {
   runAgeMsMax: 3 * 86_400_000,
   /** A catch-up window of this length always includes the newest missed occurrence. */
   catchupWindowMsDefault: 86_400_000,
-  /** The widest catch-up window, which is the default of the mode ALL. */
-  catchupWindowMsMax: 366 * 86_400_000,
+  /** The default catch-up window of the mode ALL. It differs from the 366 days that users name. */
+  catchupWindowMsOfAll: 366 * 86_400_000 - 3_600_000,
   /**
    * How many redriven runs may wait for other runs of one schedule. Further redrives are refused.
    */

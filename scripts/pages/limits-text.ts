@@ -135,7 +135,7 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | calendars of a schedule | {calendarUseCountMax} | |
 | concurrent runs | {concurrentRunsMax} | |
 | buffered runs | {bufferLimitMax} | {bufferLimitDefault} |
-| catch-up window | {catchupWindowMsMin} to {catchupWindowMsMax} | {catchupWindowMsDefault}; for the mode all, the maximum |
+| catch-up window | {catchupWindowMsMin} to {catchupWindowMsMax} | {catchupWindowMsDefault}; for the mode all, {catchupWindowMsOfAll} |
 | catch-up runs | {catchupRunsMax} | the maximum |
 | catch-up grace | {misfireGraceMsMin} to {misfireGraceMsMax} | {misfireGraceMsDefault} |
 | runs of a backfill | {backfillCountMax} | {backfillCountDefault} |

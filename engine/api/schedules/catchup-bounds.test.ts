@@ -13,7 +13,7 @@ import { readTestSchedule } from '../testing/zone-rules.ts'
 const hourMs = 3_600_000
 const all = { mode: 'CATCHUP_MODE_ALL' }
 const hourly = { scheduleId: 's', spec: { cron: ['0 * * * *'] }, taskTemplate: template }
-const widest = [366 * 24, 10_000]
+const widest = [366 * 24 - 1, 10_000]
 
 /** Returns the window in hours, and the number of runs. */
 function readBounds(fixture: ScheduleFixture): number[] {

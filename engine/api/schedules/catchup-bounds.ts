@@ -25,7 +25,7 @@ const narrowBounds: Bounds = {
 }
 
 const widestBounds: Bounds = {
-  windowMs: apiLimits.catchupWindowMsMax,
+  windowMs: apiLimits.catchupWindowMsOfAll,
   runsMax: apiLimits.catchupRunsMax,
 }
 

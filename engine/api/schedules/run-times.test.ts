@@ -166,5 +166,5 @@ test("the machine's defaults for runs are those that the API documents", () => {
   assert.equal(limits.runAgeMsMin, apiLimits.retryAgeOfRunsMsMin)
   assert.equal(limits.runAgeMsMax, apiLimits.retryAgeMsDefault)
   assert.equal(limits.catchupWindowMsDefault, apiLimits.catchupWindowMsDefault)
-  assert.equal(limits.catchupWindowMsMax, apiLimits.catchupWindowMsMax)
+  assert.equal(limits.catchupWindowMsOfAll, apiLimits.catchupWindowMsOfAll)
 })

@@ -9,7 +9,7 @@ import type { SchedulePolicy } from '#machine'
 import { apiLimits } from '#proto/limits'
 
 export function followsStartDeadline({ catchup, catchupWindowMs }: SchedulePolicy): boolean {
-  return catchup === 'ALL' && catchupWindowMs === apiLimits.catchupWindowMsMax
+  return catchup === 'ALL' && catchupWindowMs >= apiLimits.catchupWindowMsOfAll
 }
 
 /** The window counts from an occurrence's time, but its start deadline from the end of its jitter. */

@@ -39,8 +39,9 @@ export function noteIfEarly(
 
 /** Returns whether the schedule's catch-up is safe only for times that have outcomes (OUTCOME-8). */
 export function needsOutcomesToCatchUp({ policy, counts }: ScheduleLife): boolean {
-  const isWidest = policy.catchup === 'ALL' && policy.catchupWindowMs === limits.catchupWindowMsMax
-  return isWidest && counts.runs > counts.ownRuns
+  const isDefault =
+    policy.catchup === 'ALL' && policy.catchupWindowMs === limits.catchupWindowMsOfAll
+  return isDefault && counts.runs > counts.ownRuns
 }
 
 /** Returns whether the step decides a time that may have run early. */
@@ -65,6 +66,9 @@ export function findEarlyItems(
   if (!remembered) return undefined
   const runs = remembered.outcomes.filter(({ isPassedOver }) => isPassedOver !== true)
   const times = new Set(runs.map(({ nominalMs }) => nominalMs))
+  // The last success may have lost its record before outcomes were kept.
+  const { lastSuccess } = lifeOf(schedule)
+  if (lastSuccess !== undefined) times.add(lastSuccess.nominalMs)
   const unknownUntilMs = needsOutcomesToCatchUp(lifeOf(schedule))
     ? Math.min(remembered.keptFromMs, findNarrowWindowStart(state, step))
     : 0

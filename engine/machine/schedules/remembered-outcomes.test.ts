@@ -274,11 +274,15 @@ test('a catch-up of a year does not reach the times that may have run before the
       (day): StepItem => ({ type: 'run', nominalMs: day * dayMs, fireAtMs: 1, source: 'CATCHUP' }),
     )
     shard.apply({ ...fired, step: { ...fired.step, expectedNextMs: dayMs, items } })
-    return days.filter((day) => shard.task(idAt(day * dayMs)).state !== 'SKIPPED')
+    const stateOf = (day: number) => shard.shell.machine.readTask(`n/${idAt(day * dayMs)}`)?.state
+    return days.filter((day) => (stateOf(day) ?? 'SKIPPED') !== 'SKIPPED')
   }
-  assert.deepEqual(listRunDays(366 * dayMs, true, [1, 2]), [2])
-  assert.deepEqual(listRunDays(366 * dayMs, true, [1, 2, 3.25, 3.5]), [3.25, 3.5])
-  assert.deepEqual(listRunDays(366 * dayMs, false, [1, 2]), [1, 2])
+  const defaultMs = 366 * dayMs - 3_600_000
+  assert.deepEqual(listRunDays(defaultMs, true, [1.5, 2]), [2])
+  assert.deepEqual(listRunDays(366 * dayMs, true, [1.5, 2]), [1.5, 2], 'a named window is obeyed')
+  assert.deepEqual(listRunDays(defaultMs, true, [1]), [], 'the last success is never repeated')
+  assert.deepEqual(listRunDays(defaultMs, true, [1, 2, 3.25, 3.5]), [3.25, 3.5])
+  assert.deepEqual(listRunDays(defaultMs, false, [1, 2]), [1, 2])
   assert.deepEqual(listRunDays(7 * dayMs, true, [2, 2.5]), [2, 2.5])
 })
 

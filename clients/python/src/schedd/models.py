@@ -978,8 +978,8 @@ class CatchupPolicy(_Policy):
     """Which of the missed occurrences run. The default is ONCE."""
     window: timedelta | None = None
     """Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
-    days. With the mode ALL, the default is 366 days, and a window of that length ends at the runs'
-    start deadline plus their jitter. Otherwise the default is 1 day. A window of exactly 1 day
+    days. With the mode ALL, the default is an hour less, and a window at least that long ends at
+    the runs' start deadline plus jitter. Otherwise the default is 1 day. A window of exactly 1 day
     extends to the next occurrence if that is later, so a monthly run survives an outage of two
     days."""
     max_catchup_runs: int = 0
