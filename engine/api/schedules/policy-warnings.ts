@@ -55,7 +55,7 @@ function checkCatchUpDeadline({ policy, template: { startDeadlineMs } }: Defined
   if (startDeadlineMs >= policy.catchupWindowMs || followsStartDeadline(policy)) return []
   const message =
     `cannot run what was missed more than ${describeDuration(startDeadlineMs)} ago: ` +
-    'it expires by the start_deadline; raise that, or set catchup.window to 366d, which follows it'
+    'it expires by the start_deadline; raise that, or set catchup.window to 8783h, which follows it'
   return [{ code: 'RUNS_LOST', field: 'schedule.catchup.mode', message }]
 }
 
