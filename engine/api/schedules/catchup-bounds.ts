@@ -1,5 +1,5 @@
 // Fills in the defaults of a catch-up policy. Whoever chooses ALL wants every missed run, so its
-// bounds default to the widest, and the leader applies the start deadline (catchup-window.ts). The
+// window defaults to about a year, and the leader applies the start deadline (catchup-window.ts). The
 // other modes look back one day.
 //
 // Defaults are stored as values, so an export shows them, and a stored schedule never changes by
@@ -24,7 +24,7 @@ const narrowBounds: Bounds = {
   runsMax: apiLimits.catchupRunsDefault,
 }
 
-const widestBounds: Bounds = {
+const defaultBoundsOfAll: Bounds = {
   windowMs: apiLimits.catchupWindowMsOfAll,
   runsMax: apiLimits.catchupRunsMax,
 }
@@ -35,7 +35,7 @@ export function resolveCatchup(given: Catchup, before?: ScheduleRecord): NonNull
   const graceMs = durationMs(given?.misfireGrace) ?? apiLimits.misfireGraceMsDefault
   const { windowMs, runsMax } =
     mode === 'CATCHUP_MODE_ALL'
-      ? { ...widestBounds, ...(before && findOldDefaults(before)) }
+      ? { ...defaultBoundsOfAll, ...(before && findOldDefaults(before)) }
       : narrowBounds
   return {
     mode,
@@ -58,7 +58,7 @@ export function dropDefaultsOfOldMode(
   const { policy } = lifeOf(before)
   const wasAll = policy.catchup === 'ALL'
   if (catchup === null || wasAll === (catchup.mode === 'CATCHUP_MODE_ALL')) return merged
-  const old = wasAll ? widestBounds : narrowBounds
+  const old = wasAll ? defaultBoundsOfAll : narrowBounds
   const hasOwnWindow = sent?.window || policy.catchupWindowMs !== old.windowMs
   const hasOwnCount = sent?.maxCatchupRuns || policy.catchupRunsMax !== old.runsMax
   const window = hasOwnWindow ? catchup.window : null

@@ -1,6 +1,6 @@
 // Computes how far back a schedule makes up missed runs.
 //
-// The mode ALL stores the widest window by default, and the leader narrows it whenever it plans a
+// The mode ALL stores a window of about a year by default, and the leader narrows it whenever it plans a
 // catch-up, so the window follows every change of the start deadline or the jitter. Without that,
 // each older occurrence would become a run that can only expire, yet counts towards `max_runs` and
 // keeps the slot from the runs that can still start.

@@ -66,7 +66,8 @@ export function findEarlyItems(
   if (!remembered) return undefined
   const runs = remembered.outcomes.filter(({ isPassedOver }) => isPassedOver !== true)
   const times = new Set(runs.map(({ nominalMs }) => nominalMs))
-  // The last success may have lost its record before outcomes were kept.
+  // The last success may have lost its record before outcomes were kept. This protects it only
+  // until another run succeeds, which can happen between the steps of a long catch-up.
   const { lastSuccess } = lifeOf(schedule)
   if (lastSuccess !== undefined) times.add(lastSuccess.nominalMs)
   const unknownUntilMs = needsOutcomesToCatchUp(lifeOf(schedule))

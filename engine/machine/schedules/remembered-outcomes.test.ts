@@ -275,12 +275,14 @@ test('a catch-up of a year does not reach the times that may have run before the
     )
     shard.apply({ ...fired, step: { ...fired.step, expectedNextMs: dayMs, items } })
     const stateOf = (day: number) => shard.shell.machine.readTask(`n/${idAt(day * dayMs)}`)?.state
-    return days.filter((day) => (stateOf(day) ?? 'SKIPPED') !== 'SKIPPED')
+    const unrecorded = days.filter((day) => stateOf(day) === undefined)
+    assert.deepEqual(unrecorded, isBackfilled && days.includes(1) ? [1] : [], 'only the success')
+    return days.filter((day) => !unrecorded.includes(day) && stateOf(day) !== 'SKIPPED')
   }
   const defaultMs = 366 * dayMs - 3_600_000
   assert.deepEqual(listRunDays(defaultMs, true, [1.5, 2]), [2])
   assert.deepEqual(listRunDays(366 * dayMs, true, [1.5, 2]), [1.5, 2], 'a named window is obeyed')
-  assert.deepEqual(listRunDays(defaultMs, true, [1]), [], 'the last success is never repeated')
+  assert.deepEqual(listRunDays(defaultMs, true, [1]), [], 'the last success is left out')
   assert.deepEqual(listRunDays(defaultMs, true, [1, 2, 3.25, 3.5]), [3.25, 3.5])
   assert.deepEqual(listRunDays(defaultMs, false, [1, 2]), [1, 2])
   assert.deepEqual(listRunDays(7 * dayMs, true, [2, 2.5]), [2, 2.5])
