@@ -28,7 +28,7 @@ tls:
   keyFile: /etc/schedd/node.key
   authorityFile: /etc/schedd/authority.pem
 
-# Without this section, anyone who can reach a port has full access.
+# Keys and roles. On a network, a node starts without this section or tls only with "insecure: true".
 access:
   rootKeyFile: /etc/schedd/root.key
 

@@ -10,7 +10,7 @@ import { type PublicServer, serviceNames, startPublicServer } from '#engine/serv
 import { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
 import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { NodeConfig } from '#engine/kernel/config'
-import { assertOneKindOfKey } from '#engine/node/backup/backup-warnings'
+import { assertMayStart } from '#engine/node/config/start-refusals'
 import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import { version } from '#engine/kernel/version'
 import { AdminPort } from '#engine/node/admin/admin-port'
@@ -153,7 +153,7 @@ export async function startNode(
   config: NodeConfig,
   start: StartOptions = {},
 ): Promise<RunningNode> {
-  assertOneKindOfKey(config.backup)
+  assertMayStart(config)
   tuneHeap()
   // State, log and backups hold secrets in task headers: keep other users out.
   process.umask(0o077)

@@ -23,7 +23,8 @@ export interface ClusterOptions {
    */
   readonly basePort?: number
   /**
-   * One address for each node, instead of loopback. Every node then uses the ports 7400 to 7402.
+   * One address for each node, instead of loopback. Every node then uses the ports 7400 to 7402,
+   * and runs as `insecure`, so the addresses must be those of a private network namespace.
    */
   readonly hosts?: readonly string[]
   /** The zone of each node. By default every node is in a different zone. */
@@ -226,6 +227,7 @@ function buildNodeConfig(options: ClusterOptions, configured: ConfiguredNode): o
     log: options.log ?? {},
     ...(options.tls === undefined ? {} : { tls: options.tls(node.id) }),
     ...(options.access === undefined ? {} : { access: options.access }),
+    ...(options.hosts === undefined ? {} : { insecure: true }),
   }
 }
 

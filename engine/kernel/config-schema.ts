@@ -442,8 +442,8 @@ export const configSchema = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Set this to true to silence the warnings about a node that is open to a network ' +
-        'without `tls` or `access`.',
+      'A node that is open to a network without `tls` or `access` starts only if this is true. ' +
+        'It also silences the warnings during a move to TLS.',
     ),
   secrets: secrets
     .prefault({})

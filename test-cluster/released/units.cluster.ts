@@ -1,10 +1,11 @@
 // Runs the Debian package's scripts on the units that a release has enabled, in a scratch root.
-// A failure means that systemd treats an upgraded machine differently from a new one.
+// A failure means that systemd treats an upgraded machine differently from a new one, or that an
+// upgrade stops a node that it cannot start again.
 
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { installed } from '../rig/servers/installed.ts'
@@ -21,9 +22,13 @@ function createRoot(t: TestContext, systemctl: string) {
     mkdirSync(join(root, folder), { recursive: true })
   const offline = `case "$*" in *enable*) exec ${systemctl} --root ${root} "$@" ;; esac`
   const programs = { systemctl: offline, getent: '', 'deb-systemd-invoke': `echo "$@"` }
-  for (const [name, text] of Object.entries(programs))
-    writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
+  const write = (path: string, text: string): void => {
+    mkdirSync(dirname(join(root, path)), { recursive: true })
+    writeFileSync(join(root, path), text, { mode: 0o755 })
+  }
+  for (const [name, text] of Object.entries(programs)) write(`bin/${name}`, `#!/bin/sh\n${text}\n`)
   return {
+    write,
     unpack(program: string): void {
       for (const name of globSync('*.{service,target}', { cwd: join(program, 'deploy') }))
         copyFileSync(join(program, 'deploy', name), join(root, units, name))
@@ -37,7 +42,9 @@ function createRoot(t: TestContext, systemctl: string) {
       const script = readFileSync(join(checkout, 'deploy/debian', name), 'utf8')
       const input = script.replaceAll(/ (?=\/(run|var|etc|usr)\/)/g, ` ${root}`)
       const env = { PATH: `${root}/bin:${process.env['PATH']}` }
-      return execFileSync('sh', ['-s', ...args], { input, env, encoding: 'utf8' })
+      const ran = spawnSync('sh', ['-s', ...args], { input, env, encoding: 'utf8' })
+      assert.equal(ran.status, 0, ran.stderr)
+      return ran.stderr + ran.stdout
     },
     listLinks: (): string[] => globSync('etc/systemd/system/*/*', { cwd: root }).sort(),
   }
@@ -68,6 +75,30 @@ for (const release of [findRelease('0.1.0'), lastRelease]) {
     assert.match(upgrade(['schedd', 'schedd@2'], ['schedd']).join(), /schedd.target.wants.schedd@2/)
   })
 }
+
+test('an upgrade restarts only the nodes whose configuration it accepts', (t) => {
+  const { root, write, runScript } = createRoot(t, 'false')
+  // This answers as systemd does for two running nodes.
+  const systemctl = `#!/bin/sh
+    argv="argv[]=/usr/bin/schedd --config ${root}/$5.json"
+    case "$1 $4" in
+    'list-units schedd@*.service') echo 'schedd@2.service loaded active running schedd 2' ;;
+    'show ExecStart') echo "{ path=/usr/bin/schedd ; $argv ; ignore_errors=no ; pid=7 }" ;;
+    'show Environment') echo 'NODE_DISABLE_COMPILE_CACHE=1 SCHEDD_DATA_DIRECTORY=${root}/data' ;;
+    'show EnvironmentFiles') echo '${root}/environment (ignore_errors=yes)' ;;
+    esac`
+  write('bin/systemctl', systemctl)
+  write('bin/runuser', '#!/bin/sh\nshift 3; exec "$@"')
+  write('usr/bin/schedd', `#!/bin/sh\nexec ${checkout}/bin/schedd "$@"`)
+  write('environment', '# The files have no section "node".\nSCHEDD_NODE_ID="1"')
+  const nodes = [{ id: 1, client: 'a.test:1', peer: 'a.test:2', admin: 'a.test:3' }]
+  const cluster = { name: 'a', nodes }
+  write('schedd.service.json', JSON.stringify({ cluster }))
+  write('schedd@2.service.json', JSON.stringify({ cluster, insecure: true }))
+  const said = runScript('postinst', 'configure', lastRelease.version)
+  assert.match(said, /^schedd: schedd.service was NOT restarted.*\n.*"insecure: true"/)
+  assert.match(said, /systemctl restart schedd.service\ntry-restart schedd@2.service\n$/)
+})
 
 test('a purge stops every unit, and removes only the drop-ins that init has written', async (t) => {
   const systemctl = await orSkip(t, installed('systemctl'))

@@ -1,5 +1,5 @@
-// Checks that a node warns at startup if a key file is readable by everyone, or if it requires no
-// keys.
+// Checks that a node warns at startup if a key file is readable by everyone, or if its move to TLS
+// is unfinished.
 
 import assert from 'node:assert/strict'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { test } from 'node:test'
 import { parseConfig } from '#engine/kernel/config'
 import { listStartupWarnings } from './start-warnings.ts'
 
-test('open ports and publicly readable keys cause warnings at startup', (t) => {
+test('plain ports and publicly readable keys cause warnings at startup', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'schedd-start-'))
   t.after(() => rmSync(folder, { recursive: true }))
   const rootKeyFile = join(folder, 'root.key')
@@ -21,23 +21,15 @@ test('open ports and publicly readable keys cause warnings at startup', (t) => {
     return listStartupWarnings(config).map(({ message }) => message)
   }
   assert.deepEqual(told('127.0.0.1'), [])
-  const open = 'whoever reaches a port of this node may do everything'
   const plain = 'keys and payloads can cross the network unencrypted'
   const anyPeer = 'whoever reaches the peer port of this node can act as a node'
-  assert.deepEqual(told('10.0.0.1'), [open, plain, anyPeer])
-  assert.deepEqual(told('10.0.0.1', { insecure: true }), [])
-  for (const port of ['client', 'admin']) {
-    assert.deepEqual(told('127.0.0.1', { [port]: { listenHost: '0.0.0.0' } }), [open, plain])
-  }
-  const nodes = [{ id: 1, client: '127.0.0.1:1', peer: '10.0.0.1:2', admin: '127.0.0.1:3' }]
-  assert.deepEqual(told('', { cluster: { name: 'a', nodes } }), [anyPeer])
   const access = { rootKeyFile }
   const tls = { certificateFile: 'node.pem', keyFile: 'node.key', authorityFile: 'authority.pem' }
   chmodSync(rootKeyFile, 0o644)
   assert.deepEqual(told('10.0.0.1', { access, tls }), ['everybody on this machine can read a key'])
   chmodSync(rootKeyFile, 0o640)
   assert.deepEqual(told('10.0.0.1', { access, tls }), [])
-  assert.deepEqual(told('10.0.0.1', { access }), [plain, anyPeer])
+  assert.deepEqual(told('10.0.0.1', { insecure: true, tls: { ...tls, peers: 'accepted' } }), [])
   assert.deepEqual(told('10.0.0.1', { access, tls: { ...tls, peers: 'preferred' } }), [anyPeer])
   assert.deepEqual(told('10.0.0.1', { access, tls: { ...tls, clients: 'accepted' } }), [plain])
 })

@@ -1,5 +1,5 @@
-// Builds the security warnings that a node logs at startup, about ports without authentication or
-// TLS and about world-readable key files.
+// Builds the security warnings that a node logs at startup, about an unfinished move to TLS
+// and about world-readable key files.
 
 import { statSync } from 'node:fs'
 import type { NodeConfig } from '#engine/kernel/config'
@@ -11,25 +11,24 @@ export interface StartWarning {
   readonly [field: string]: string
 }
 
-const exposed: Readonly<Record<Exposure, StartWarning>> = {
-  noAccessControl: {
-    message: 'whoever reaches a port of this node may do everything',
-    why: 'there is no section "access" (docs/operate/security.md)',
-  },
+const remedy = 'remove that setting to finish the move to TLS (docs/operate/security.md)'
+const duringMoveToTls: Readonly<Partial<Record<Exposure, StartWarning>>> = {
   plainClients: {
     message: 'keys and payloads can cross the network unencrypted',
-    why: 'there is no section "tls", or tls.clients is "accepted" (docs/operate/security.md)',
+    why: 'tls.clients is "accepted"',
+    remedy,
   },
   plainPeers: {
     message: 'whoever reaches the peer port of this node can act as a node',
-    why: 'there is no section "tls", or tls.peers is not "required" (docs/operate/security.md)',
+    why: 'tls.peers is not "required"',
+    remedy,
   },
 }
-const remedy = 'change that, or set "insecure: true" if it is intended'
 
 export function listStartupWarnings(config: NodeConfig): StartWarning[] {
   const { access, secrets, tls } = config
-  const warnings = findExposures(config).map((one): StartWarning => ({ ...exposed[one], remedy }))
+  // Every other exposure is refused.
+  const warnings = tls ? findExposures(config).flatMap((one) => duringMoveToTls[one] ?? []) : []
   const why = access?.oidc && tenantProblem(access.oidc)
   if (why !== undefined) warnings.push({ message: 'single sign-on refuses everybody', why })
   const files = [access?.rootKeyFile, secrets.keyFile, ...secrets.oldKeyFiles, tls?.keyFile]

@@ -20,13 +20,10 @@ import {
 } from '#engine/kernel/config'
 import { allSettings } from '#engine/kernel/config-settings'
 import { resolveTracingSettings } from '#engine/kernel/tracing-config'
-import {
-  assertOneKindOfKey,
-  listBackupFileWarnings,
-  listRecipientWarnings,
-} from '../backup/backup-warnings.ts'
+import { listBackupFileWarnings, listRecipientWarnings } from '../backup/backup-warnings.ts'
 import { realEnvironment } from '../process/environment.ts'
 import { checkSecurity } from './port-security.ts'
+import { startChecks } from './start-refusals.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -50,7 +47,7 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
     const details = Object.entries(fields).map(([name, value]) => `${name}: ${String(value)}`)
     warnings.push([message, ...details].join('; '))
   }
-  const problems = listFileChecks(config, warn).flatMap((check) => {
+  const problems = listChecks(config, warn).flatMap((check) => {
     try {
       check()
       return []
@@ -75,17 +72,17 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
   return { inForce, warnings, problems }
 }
 
-/** Returns a separate check for each section's files, so that a single run reports all errors. */
-function listFileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
+/** Returns a separate check for each section, so that a single run reports all errors. */
+function listChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
   const { access, secrets } = config
   const clock = systemClock
   const readFile = (file: string): string => readFileSync(file, 'utf8')
   return [
+    ...startChecks.map((check) => () => check(config)),
     () => checkSecurity(config, { clock, warn }),
     () => access && readRootKey(access.rootKeyFile, readFile),
     () => access?.tokens && new Tokens(access.tokens, { clock, readFile, warn }),
     () => access?.oidc && new IdentityProvider(access.oidc, { clock, readFile }),
-    () => assertOneKindOfKey(config.backup),
     () => checkDataDirectory(config.node.dataDirectory, warn),
     () => new Keyring(secrets, readFile, realEnvironment.random),
   ]

@@ -4,12 +4,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Logger } from 'pino'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
-import {
-  assertOneKindOfKey,
-  listRecipientWarnings,
-  listS3FileWarnings,
-} from '../backup/backup-warnings.ts'
+import { isOpenByAccident } from '#engine/kernel/exposures'
+import { listRecipientWarnings, listS3FileWarnings } from '../backup/backup-warnings.ts'
 import type { SchedNode } from '../node.ts'
+import { assertMayStart } from './start-refusals.ts'
 
 /**
  * The sections that can change without a restart. Code that uses them must read `node.config` each
@@ -37,7 +35,7 @@ export function reload(
   let written: NodeConfig
   try {
     written = read()
-    assertOneKindOfKey(written.backup)
+    assertMayStart(written)
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     const fields = { event: 'reloadFailed', error: error.message }
@@ -47,7 +45,10 @@ export function reload(
     )
   }
   const taken = Object.fromEntries(reloadable.map((section) => [section, written[section]]))
-  const config = Object.freeze({ ...node.config, ...taken })
+  const merged: NodeConfig = { ...node.config, ...taken }
+  // The file may have replaced `insecure` with `tls` and `access`, which wait for a restart. Until
+  // then the node stays open, and must be able to reopen itself with the settings in force.
+  const config = Object.freeze({ ...merged, insecure: merged.insecure || isOpenByAccident(merged) })
   // Log only the names of the settings, because some values are secret.
   const applied = changedPaths(node.config, config, [])
   const needRestart = changedPaths(config, written, [])
