@@ -144,7 +144,8 @@ export function buildApiHandlers(node: ApiNode): Api {
   const view = new ResourceView(store)
   const shardCount = (): number => shardCountOf(node)
   const listFullQueues = (): readonly string[] => node.shards.backlog.fullQueues
-  const limits = { payloadBytesMax, listFullQueues, findFullNode: node.diskSpace.findFullNode }
+  const { findFullNode, claimRoom } = node.diskSpace
+  const limits = { payloadBytesMax, listFullQueues, findFullNode, claimRoom }
   const context = { node, store, view, clock, random, ...limits, router, shardCount, keyring }
   const warn: Warn = (message, fields) => node.warn(message, fields)
   const guard = createAccessGuard(node, warn)

@@ -52,16 +52,33 @@ test('SPACE-1: a large disk is not judged by percentage', () => {
 
 test('SPACE-2: the reserve is made when space gets short, and given up for a start', async (t) => {
   const { disk, leaveFree, hasReserve } = await createVolume(t, 100_000)
-  assert.deepEqual([await disk.check(false), hasReserve()], [false, false])
+  assert.deepEqual([(await disk.check(false)).isFull, hasReserve()], [false, false])
   leaveFree(150)
-  assert.deepEqual([await disk.check(false), hasReserve()], [false, true])
-  assert.equal(await disk.check(true), true, 'a full disk needs more room to count as free again')
+  assert.deepEqual([(await disk.check(false)).isFull, hasReserve()], [false, true])
+  assert.equal(
+    (await disk.check(true)).isFull,
+    true,
+    'a full disk needs more room to count as free again',
+  )
   leaveFree(100)
   await disk.releaseReserveIfNeeded()
-  assert.deepEqual([await disk.check(false), hasReserve()], [true, true])
+  assert.deepEqual([(await disk.check(false)).isFull, hasReserve()], [true, true])
   leaveFree(0)
   await disk.releaseReserveIfNeeded()
-  assert.deepEqual([await disk.check(false), hasReserve()], [true, false])
+  assert.deepEqual([(await disk.check(false)).isFull, hasReserve()], [true, false])
+})
+
+test('a short disk has room for a quarter of what is left, and an ample one for anything', async (t) => {
+  const { disk, leaveFree } = await createVolume(t, 100_000)
+  const measureRoom = async (unflushedMib: number): Promise<number> =>
+    (await disk.check(false, unflushedMib * mebibyte)).roomBytes / mebibyte
+  assert.equal(await measureRoom(1_000), Infinity)
+  // The reserve takes 4 MiB.
+  leaveFree(404)
+  assert.deepEqual(
+    [await measureRoom(0), await measureRoom(40), await measureRoom(200)],
+    [100, 70, 0],
+  )
 })
 
 test('a pass frees deleted rows that never reached a table, if it has room', async (t) => {

@@ -12,6 +12,7 @@ import {
   ampleBytes,
   chooseFileSizes,
   computeDiskBudget,
+  computeRoomBytes,
   type DiskBudget,
   enlargeWriteBuffer,
   type FileSizes,
@@ -28,6 +29,13 @@ async function statVolume(path: string): Promise<Volume> {
   // Some virtual file systems report no size at all.
   if (volume.totalBytes === 0) return { freeBytes: Infinity, totalBytes: Infinity }
   return volume
+}
+
+export interface DiskCheck {
+  /** Whether the disk is too full for any new work. */
+  readonly isFull: boolean
+  /** How many bytes of new work fit. It is infinite on a disk with ample space (SPACE-1). */
+  readonly roomBytes: number
 }
 
 export class DataDisk {
@@ -51,13 +59,13 @@ export class DataDisk {
   }
 
   /**
-   * Returns whether the disk is too full for new work, and builds the reserve step by step. A node
-   * whose disk never gets near its end writes no reserve.
+   * Measures the room for new work, and builds the reserve step by step. A node whose disk never
+   * gets near its end writes no reserve.
    */
-  async check(wasFull: boolean): Promise<boolean> {
+  async check(wasFull: boolean, unflushedBytes = 0): Promise<DiskCheck> {
     const { freeBytes, totalBytes } = await this.readVolume()
     if (freeBytes >= 2 * ampleBytes && this.#mayHaveReserve) await this.#deleteReserve()
-    if (freeBytes >= ampleBytes) return false
+    if (freeBytes >= ampleBytes) return { isFull: false, roomBytes: Infinity }
     const budget = await this.#computeBudget(totalBytes)
     const reservedBytes = await measureFile(this.#reserveFile)
     const unneededBytes = freeBytes - budget.mergeBytes - budget.marginBytes
@@ -65,7 +73,10 @@ export class DataDisk {
     if (growth > 0) await this.#growReserve(growth)
     if (reservedBytes > 2 * budget.reserveBytes)
       await truncate(this.#reserveFile, budget.reserveBytes)
-    return isTooFull(budget, freeBytes + reservedBytes, wasFull)
+    return {
+      isFull: isTooFull(budget, freeBytes + reservedBytes, wasFull),
+      roomBytes: computeRoomBytes(budget, { freeBytes, reservedBytes, unflushedBytes }),
+    }
   }
 
   /** Returns whether LevelDB could still merge its tables after `bytes` more were written. */

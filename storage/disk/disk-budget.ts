@@ -8,8 +8,8 @@
 //   merge room  takes the output of LevelDB's largest merge
 //   reserve     is a file that the node deletes if it cannot start otherwise (data-disk.ts)
 //
-// The margin also takes the changes that still wait for a flush, so it must hold about five seconds
-// of writes. A faster producer can overrun it. The node then stops, and its reserve lets it start.
+// A fast producer could fill the margin between two measurements. So nodes also count the bytes that
+// they accept against the *room* of a disk, which is all that it has above the merge room.
 //
 //   SPACE-1. Each amount has a fixed upper bound. A disk with `ampleBytes` free is never full,
 //       however large it is and however much it holds.
@@ -81,6 +81,28 @@ export function computeDiskBudget(totalBytes: number, stateBytes: number): DiskB
 export function isTooFull(budget: DiskBudget, spareBytes: number, wasFull: boolean): boolean {
   const { marginBytes, mergeBytes, reserveBytes } = budget
   return spareBytes < reserveBytes + mergeBytes + marginBytes * (wasFull ? 1.5 : 1)
+}
+
+/**
+ * Accepted bytes can take this many times their size: in the write-ahead log, in the state store,
+ * in the output of a merge, and in the reserve, which grows with the store.
+ */
+const copiesMax = 4
+
+export interface DiskLevel {
+  readonly freeBytes: number
+  /** The size of the reserve file. */
+  readonly reservedBytes: number
+  /** The size of the changed records that are in the log, but not yet in the state store. */
+  readonly unflushedBytes: number
+}
+
+/** Computes how many bytes of new work the disk can take before LevelDB could no longer merge. */
+export function computeRoomBytes(budget: DiskBudget, level: DiskLevel): number {
+  const owedToReserveBytes = Math.max(0, budget.reserveBytes - level.reservedBytes)
+  const owedToFlushesBytes = (copiesMax - 1) * level.unflushedBytes
+  const leftBytes = level.freeBytes - budget.mergeBytes - owedToReserveBytes - owedToFlushesBytes
+  return Math.max(0, Math.floor(leftBytes / copiesMax))
 }
 
 /**

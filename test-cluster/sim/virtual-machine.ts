@@ -389,7 +389,7 @@ export class VirtualProcess {
         diskUsedBytes: 1,
       }),
       dataDisk: () => ({
-        check: async () => machine.isDiskFull,
+        check: async () => ({ isFull: machine.isDiskFull, roomBytes: Infinity }),
         releaseReserveIfNeeded: async () => {},
       }),
       connectPeers: (options) => {

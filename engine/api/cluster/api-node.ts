@@ -40,7 +40,10 @@ export interface ApiNode {
   }
   readonly router: Router
   readonly cluster: NodeCalls
-  readonly diskSpace: { readonly findFullNode: () => number | undefined }
+  readonly diskSpace: {
+    readonly findFullNode: () => number | undefined
+    readonly claimRoom: (bytes: number) => number | undefined
+  }
   readonly health: {
     readonly isCutOff: boolean
     readonly aside: { readonly isAside: boolean }

@@ -18,6 +18,8 @@ export interface ResourceContext {
   readonly payloadBytesMax?: () => number
   /** Returns a node whose disk is too full for new work, if there is one. */
   readonly findFullNode?: () => number | undefined
+  /** Counts bytes of new work against the disks, or else returns a node without room for them. */
+  readonly claimRoom?: (bytes: number) => number | undefined
   /** Returns each `namespace/queue` whose producers should slow down (BACKLOG-3). */
   readonly listFullQueues?: () => readonly string[]
 }

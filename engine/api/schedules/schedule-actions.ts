@@ -20,7 +20,7 @@ import {
 } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { ShardContext } from '../request/context.ts'
-import { assertDiskHasRoom } from '../request/disk-admission.ts'
+import { claimDiskRoom } from '../request/disk-admission.ts'
 import { checkText } from '../request/policy-input.ts'
 import { buildCommandGuards } from '../request/shard-calls.ts'
 import { warnIfPauseKept } from '../service/repeated-pause.ts'
@@ -103,7 +103,7 @@ export const scheduleActionMethods: ScheduleMethods = {
       v.add('nominal_time', 'must be a time after 1970, at most ten years ahead')
     }
     await admitOverrides(context, v, { namespace, overrides }, call)
-    assertDiskHasRoom(context)
+    claimDiskRoom(context, overrides?.payload?.length ?? 0)
     const read = await readSchedule(context, request, call)
     assertOverridesFit(read.schedule.template, overrides)
     const command: Command = {

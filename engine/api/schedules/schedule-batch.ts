@@ -55,7 +55,7 @@ export const scheduleBatchMethods: ScheduleMethods = {
             toSingleRequest(request, namespace, position),
             call,
           )
-          await admit(creation.name)
+          await admit(creation)
           return [{ position, creation }]
         } catch (error) {
           results[position] = buildFailedResult(given.scheduleId, error, position)

@@ -17,7 +17,7 @@ import { buildCommandGuards, isRefused, type Located } from '../request/shard-ca
 import { required } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { sha256Hex } from '../tasks/input/task-extras.ts'
-import { assertDiskHasRoom } from '../request/disk-admission.ts'
+import { tryClaimDiskRoom } from '../request/disk-admission.ts'
 import { checkQuota } from '../tasks/calls/task-quotas.ts'
 import { usageReader } from '../tasks/calls/usage-reader.ts'
 import { warnOfCalendars, warnOfStrandedTime } from './calendar-warnings.ts'
@@ -30,6 +30,7 @@ import {
   buildScheduleReply,
   tryReadSchedule,
   writeSchedule,
+  estimateCommandBytes,
   type WrittenSchedule,
 } from './schedule-calls.ts'
 import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
@@ -62,7 +63,7 @@ export async function createSchedule(
   if (request.validateOnly) {
     return { schedule: buildUnsavedSchedule(context, name, checked), existing: false, warnings }
   }
-  await createScheduleQuotaCheck(context, name.namespace, call)(name)
+  await createScheduleQuotaCheck(context, name.namespace, call)(creation)
   const written = await writeSchedule(context, name, command, call)
   const existing = checkAlreadyExisted(creation, written, request.allowExisting)
   return {
@@ -155,14 +156,15 @@ export function createScheduleQuotaCheck(
   context: ServiceContext,
   namespace: string,
   call: CallContext,
-): (name: Located) => Promise<void> {
+): (creation: Creation) => Promise<void> {
   let usage: Promise<{ readonly scheduleCount: number }> | undefined
   const admitted = new Set<string>()
-  return async (name) => {
+  return async ({ name, command }) => {
     const max = Number(context.view.namespace(namespace)?.message.quotas?.maxSchedules ?? 0)
-    if (max === 0 && context.findFullNode?.() === undefined) return
+    const refusal = tryClaimDiskRoom(context, estimateCommandBytes(command))
+    if (max === 0 && refusal === undefined) return
     if ((await tryReadSchedule(context, name, call)) !== undefined) return
-    assertDiskHasRoom(context)
+    if (refusal !== undefined) throw refusal
     usage ??= usageReader(context)({ namespace, queue: '', countsSchedules: true }, call)
     const used = (await usage).scheduleCount + admitted.size
     if (!admitted.has(name.key)) checkQuota({ limit: 'max_schedules', namespace, used, max })

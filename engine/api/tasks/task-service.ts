@@ -248,12 +248,14 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
  * key does not count as a new task either.
  */
 async function admit(context: TaskContext, tasks: NewTask[], call: CallContext): Promise<void> {
-  const admitAll = (references: readonly TaskReferences[]): Promise<void> => {
+  const admitAll = (references: readonly TaskReferences[], bytes?: number): Promise<void> => {
     assertNotDraining(context, references)
-    return context.quotas.admit(references, call)
+    return context.quotas.admit(references, call, bytes)
   }
   try {
-    await admitAll(tasks.map(({ origin }) => origin.references))
+    const references = tasks.map(({ origin }) => origin.references)
+    const bytes = tasks.reduce((sum, { command }) => sum + estimateCommandBytes(command), 0)
+    await admitAll(references, bytes)
   } catch (error) {
     const code = error instanceof SchedulerError ? error.code : undefined
     const isClosed = code === 'OVERLOADED' || code === 'QUEUE_DRAINING'

@@ -99,6 +99,9 @@ export interface WireVitals {
   isolated: boolean
   aside: boolean
   lacksKeys: boolean
+  /** This is 0 or absent if the node sets no limit. */
+  diskRoomBytes?: number
+  metadataIndex?: number
 }
 
 export interface WireLink {

@@ -49,6 +49,7 @@ interface Node {
   readonly config: NodeConfig
   readonly peers: PeerRegistry
   readonly withdrawal: Withdrawal
+  readonly diskSpace: { readonly reportedRoomBytes: number }
   readonly host: Host
   readonly keyring: Keyring
   readonly resources: MetadataClient
@@ -97,6 +98,7 @@ export class NodeHealth {
       isolated: this.#isolatedCount > 0,
       aside: this.aside.isAside,
       lacksKeys: this.#keys.areLacking,
+      diskRoomBytes: this.#node.diskSpace.reportedRoomBytes,
     }
   }
 

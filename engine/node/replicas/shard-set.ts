@@ -74,7 +74,7 @@ export class ShardSet {
   readonly counters: TaskCounters
   readonly backlog: BacklogWatch
   readonly history: NodeHistory
-  private readonly flushScheduler = new FlushScheduler()
+  readonly flushScheduler = new FlushScheduler()
 
   constructor(node: NodeContext) {
     this.node = node

@@ -98,6 +98,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     route: node.environment.route,
     openStore: createStoreOpener(node),
     findFullNode: node.diskSpace.findFullNode,
+    claimRoom: node.diskSpace.claimRoom,
     isChainEnded: () => node.archiver.isChainEnded,
     shardCount: () => raftGroup.state.shards,
     workers: () =>

@@ -10,7 +10,7 @@ import { decodeTransferredTask } from '#engine/shard/codec/transferred-task'
 import { hasEnded, idOf, namespaceOf, type Outcome, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { checkBulk, startOperation } from '#engine/api/operations/operation-service'
-import { assertDiskHasRoom } from '#engine/api/request/disk-admission'
+import { claimDiskRoom } from '#engine/api/request/disk-admission'
 import type { Methods } from '#engine/api/request/methods'
 import { notFound, refresh } from '#engine/api/request/resource-calls'
 import { buildWriteRequest, deadlineOf, locate } from '#engine/api/request/shard-calls'
@@ -49,7 +49,8 @@ export const undoMethods: Methods<'OperationService'> = {
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     checkCount(v, 'records', request.records)
     v.check()
-    assertDiskHasRoom(context)
+    const recordBytes = request.records.reduce((sum, { length }) => sum + length, 0)
+    claimDiskRoom(context, recordBytes)
     await refresh(context, call)
     if (context.view.namespace(namespace) === undefined) throw notFound('namespace', namespace)
     const items = request.records.map((record, at) => {

@@ -1,24 +1,21 @@
-// Writes to a tiny disk faster than its node can notice. "Disk space" in docs/operate/runbooks.md
-// states this known fault. If the node refuses the work in time, correct that page and this test.
+// Writes to a tiny disk faster than its node can measure it. A failure means that a fast producer
+// stops a node instead of being refused (SPACE-9), or that nobody can make room afterwards.
 
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, statfsSync, writeFileSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { clientFor, clusterFor, within } from '#test-cluster/rig/cluster-fixture'
+import { clientFor, clusterFor, eventually } from '#test-cluster/rig/cluster-fixture'
 import { mountDisk } from '#test-cluster/rig/small-disk'
 
-const diskMib = 16
-/** A node keeps an eighth of its disk as a margin, so it still accepts work with this much. */
-const freeBytes = 2.75 * 2 ** 20
-/** These tasks go in one request, so no check of the disk can come between them. */
-const largeBatch = { count: 19, payloadBytes: 200_000 }
+const diskMib = 48
+const producerCount = 4
+const payloadBytes = 200_000
 const later = { worker: { handler: 'work' }, delayMs: 86_400_000 }
 
-test('known fault: a fast producer stops a node with a small disk, which loses nothing', async (t) => {
+test('fast producers are refused before they fill a small disk, and deleting frees it', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-disk-'))
   const disk = join(directory, 'node-1', 'data')
   if (!mountDisk(t, disk, diskMib)) {
@@ -33,27 +30,39 @@ test('known fault: a fast producer stops a node with a small disk, which loses n
     batch: { bytesMax: 4_000_000 },
   })
   const acknowledged: string[] = []
-  /** Returns whether the node has accepted the whole batch. */
-  const createBatch = async ({ count, payloadBytes }: typeof largeBatch): Promise<boolean> => {
+  /** Returns the refusal, or undefined if the node has accepted the whole batch. */
+  const createBatch = async (count: number): Promise<string | undefined> => {
     const tasks = Array.from({ length: count }, () => ({
       ...later,
       payload: randomBytes(payloadBytes),
     }))
-    const accepted = (await producer.batchCreateTasks(tasks)).filter(({ error }) => !error)
-    acknowledged.push(...accepted.map(({ taskId }) => taskId))
-    return accepted.length === tasks.length
+    const results = await producer.batchCreateTasks(tasks)
+    acknowledged.push(...results.filter(({ error }) => !error).map(({ taskId }) => taskId))
+    const refusal = results.find(({ error }) => error)?.error?.message
+    if (refusal !== undefined) assert.match(refusal, /the disk of node 1 is nearly full/)
+    return refusal
   }
-  assert.ok(await createBatch({ count: 50, payloadBytes: 100 }))
+  // Each producer tries ever smaller batches, so that the disk really gets full.
+  const fill = async (): Promise<true | string> => {
+    let refusal = ''
+    for (const count of [19, 5, 1]) {
+      for (refusal = ''; refusal === '';) refusal = (await createBatch(count)) ?? ''
+    }
+    return /accepts no new work/.test(refusal) || refusal
+  }
+  const patience = { timeoutMs: 120_000, everyMs: 250 }
+  await Promise.all(
+    Array.from({ length: producerCount }, () => eventually('the disk is full', fill, patience)),
+  )
+  t.diagnostic(`${acknowledged.length} tasks were accepted`)
+  assert.ok(acknowledged.length * payloadBytes > (diskMib / 8) * 2 ** 20)
 
-  const { bavail, bsize } = statfsSync(disk)
-  writeFileSync(join(disk, 'ballast'), Buffer.alloc(bavail * bsize - freeBytes))
-  await createBatch(largeBatch)
-  const fatal = await within(60_000, 'the stop of the node', node.event('fatal'))
-  assert.match(String(fatal['error']), /no space left|disk is full/i)
-  assert.equal(await node.ended(), 1)
-
-  execFileSync('mount', ['-o', 'remount,size=512m', disk])
-  await cluster.restart(1)
-  const reader = clientFor(t, cluster)
-  for (const taskId of acknowledged) assert.equal((await reader.getTask(taskId)).taskId, taskId)
+  const operator = clientFor(t, cluster, { deadlineMs: 60_000 })
+  for (const taskId of acknowledged) await operator.cancelTask(taskId)
+  for (const taskId of acknowledged) await operator.deleteTask(taskId)
+  await eventually('the disk has room again', async () => (await createBatch(5)) ?? true, patience)
+  assert.equal(
+    node.count('fatal', () => true),
+    0,
+  )
 })

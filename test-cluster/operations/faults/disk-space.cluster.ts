@@ -7,7 +7,6 @@ import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { measureDisk } from '#engine/cluster/metadata/node-status'
 import type { SchedulerClient } from '#sdk'
 import {
@@ -27,20 +26,16 @@ const refusal = /the disk of node 3 is nearly full/
 const patience = { timeoutMs: 150_000, everyMs: 250 }
 const later = { worker: { handler: 'work' }, delayMs: 86_400_000 }
 
-/** This keeps the load at 3 MB a second, which the margin of so small a disk is made for. */
-const batchEveryMs = 130
-
-/** Creates tasks until one is refused, and returns how many were accepted. */
+/** Creates tasks as fast as it may until the disk is full, and returns how many were accepted. */
 async function createUntilRefused(client: SchedulerClient): Promise<number> {
   for (let count = 0; ;) {
     const tasks = Array.from({ length: 20 }, () => ({ ...later, payload: randomBytes(20_000) }))
-    const created = client.batchCreateTasks(tasks).catch((error: Error) => [{ error }])
-    const [results] = await Promise.all([created, delay(batchEveryMs)])
+    const results = await client.batchCreateTasks(tasks).catch((error: Error) => [{ error }])
     const errors = results.flatMap(({ error }) => error ?? [])
     count += results.length - errors.length
     if (errors.length === 0) continue
     assert.match(String(errors[0]), refusal)
-    return count
+    if (/accepts no new work/.test(String(errors[0]))) return count
   }
 }
 

@@ -10,7 +10,7 @@ import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { joinKey } from '#machine'
 import type { CallContext, ResourceContext } from '#engine/api/request/context'
-import { assertDiskHasRoom } from '#engine/api/request/disk-admission'
+import { assertDiskHasRoom, claimDiskRoom } from '#engine/api/request/disk-admission'
 import type { UsageReader } from './usage-reader.ts'
 import { type RatedWrites, WriteRates } from './write-rates.ts'
 
@@ -24,6 +24,9 @@ export const quotaLimits = {
   /** A producer is asked to wait this long for each task that it adds to an oversized backlog. */
   backlogWaitMs: 2,
 } as const
+
+/** A task's rows and index entries take about this much of a disk, beside its definition. */
+const taskOverheadBytes = 256
 
 /** A task to be created. An empty `queue` means the queue `default`. */
 interface NewTask {
@@ -69,12 +72,21 @@ export class TaskQuotas {
     return names.filter((name) => full.has(name)).length * quotaLimits.backlogWaitMs
   }
 
-  /** Throws if the tasks would exceed a quota. The shards are queried only if there is a quota. */
-  async admit(tasks: readonly NewTask[], call: CallContext): Promise<void> {
-    if (tasks.length > 0) assertDiskHasRoom(this.context)
+  /**
+   * Throws if the tasks would exceed a quota or a disk. The shards are queried only if there is a
+   * quota. `bytes` is the size of the tasks' definitions, and defaults to that of their payloads.
+   */
+  async admit(
+    tasks: readonly NewTask[],
+    call: CallContext,
+    bytes: number = tasks.reduce((sum, { payloadBytes = 0 }) => sum + payloadBytes, 0),
+  ): Promise<void> {
+    if (tasks.length === 0) return
+    assertDiskHasRoom(this.context)
     const bounds = this.collectBounds(tasks)
     await this.check(bounds, call)
     this.rates.take(this.countWritesByNamespace(tasks))
+    claimDiskRoom(this.context, bytes + tasks.length * taskOverheadBytes)
     this.addToCachedUsage(bounds)
   }
 
@@ -85,6 +97,7 @@ export class TaskQuotas {
     const bounds = this.collectBounds([{ namespace, queue: '', payloadBytes }])
     const own = bounds.filter(({ limit }) => limit === 'max_payload_bytes')
     await this.check(own, call)
+    claimDiskRoom(this.context, payloadBytes)
     this.addToCachedUsage(own)
   }
 
