@@ -2,6 +2,7 @@
 // would need the bytes as a string.
 
 import { compareBytes } from './order.ts'
+import { copyToOwnBuffer } from './own-bytes.ts'
 
 /** Each key has one possible slot. Keys that share a slot replace each other. */
 const slotCount = 251
@@ -20,7 +21,7 @@ export function cacheByBytes<V>(decode: (bytes: Uint8Array) => V): (bytes: Uint8
     const slot = (hash >>> 0) % slotCount
     const known = slots[slot]
     if (known !== undefined && compareBytes(known.key, bytes) === 0) return known.value
-    const key = Buffer.from(bytes)
+    const key = copyToOwnBuffer(bytes)
     const value = decode(key)
     slots[slot] = { key, value }
     return value

@@ -5,6 +5,7 @@
 //   RESOURCE-3. Every replica has the same table at the same index. Listing, storage and eviction
 //       follow key order or log order, never the history of a Map.
 
+import { copyToOwnBuffer } from '#base/own-bytes'
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'
 import { setBounded } from '#engine/kernel/caches'
@@ -264,7 +265,7 @@ export class ResourceTable {
     if (value === undefined) return this.#lastVersion
     const createdMs = before?.createdMs ?? atMs
     // The value is a view of its log entry, and would keep the set's other values in memory.
-    const own = Buffer.from(new Uint8Array(value).buffer)
+    const own = copyToOwnBuffer(value)
     this.#put({ kind, key, version: this.#lastVersion, createdMs, updatedMs: atMs, value: own })
     return this.#lastVersion
   }

@@ -185,3 +185,10 @@ test('any damage to a packed entry ends its reading', async () => {
     { numRuns: 2_000 },
   )
 })
+
+test('an entry does not keep a pool of buffers alive', () => {
+  for (const isPacked of [true, false]) {
+    const payload = new EntryCoder(() => isPacked).encode(1, [])
+    assert.equal(payload.buffer.byteLength, payload.length)
+  }
+})

@@ -2,6 +2,7 @@
 // retries until the deadline. After OUTCOME_UNKNOWN a command may have been applied; commands are
 // conditional, so the caller can check and retry.
 
+import { detachIfSmall } from '#base/own-bytes'
 import { pack, unpack } from 'msgpackr'
 import { type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -101,7 +102,7 @@ export class MetadataClient implements ResourceStore {
   /** Handles a proposal forwarded by another node. */
   async serve(body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     if (!this.options.handle.isLeader) throw createNoLeaderError(nodeOf(this.options.handle.leader))
-    return pack(await this.proposeHere(body, timeoutMs))
+    return pack(await this.proposeHere(detachIfSmall(body), timeoutMs))
   }
 
   private proposeHere(body: Uint8Array, timeoutMs: number): Promise<MetadataOutcome> {

@@ -79,3 +79,12 @@ test('what a newer build sends is refused by name', () => {
   const append = { group: raftGroup, type: 3, term: 1, entries }
   assert.throws(() => messageFromWire(append, from, to), /entry kind 9 is unknown/)
 })
+
+test("a follower's entry keeps neither its frame nor a pool of buffers alive", () => {
+  const entry = { index: 1, term: 1, kind: 'command', payload: Buffer.from('small') }
+  const append = { type: 'AppendEntries', from: 1, to: 2, term: 1, entries: [entry] } as never
+  const [wire] = overTheWire([messageToWire(raftGroup, append)])
+  const read = messageFromWire(wire as WireMessage, 1 as NodeId, 2 as NodeId).message
+  assert.ok(read.type === 'AppendEntries')
+  assert.ok((read.entries[0]?.payload.buffer.byteLength ?? Infinity) < 1_024)
+})

@@ -8,6 +8,7 @@ import {
   memberNumberOf,
   type Term,
 } from '#base/brand'
+import { detachIfSmall } from '#base/own-bytes'
 import type { Entry, EntryKind, PeerMessage, SnapshotMeta } from '#raft/core'
 import type { RaftGroupMessage } from '#raft/host/ports'
 
@@ -147,7 +148,8 @@ function entryFromWire(wire: WireEntry): Entry {
     index: wire.index as LogIndex,
     term: wire.term as Term,
     kind,
-    payload: wire.payload,
+    // The log keeps the entry, which would keep its whole frame alive.
+    payload: detachIfSmall(wire.payload),
   }
 }
 

@@ -75,3 +75,9 @@ test('the oldest sessions are dropped when the sessions take too much memory', (
     ['a', 'c'],
   )
 })
+
+test('a session does not keep the pool from which Node has cut it', () => {
+  const sessions = new TlsSessions()
+  sessions.save('a', { bytes: Buffer.from('ticket'), untilMs: 1 })
+  assert.equal(sessions.find('a', 0)?.bytes.buffer.byteLength, 'ticket'.length)
+})

@@ -5,6 +5,7 @@
 //   REUSE-12. No session is offered once a certificate that its full handshake verified has
 //       expired, nor an hour after that handshake.
 
+import { copyToOwnBuffer } from '#base/own-bytes'
 import { readMemoryPlan } from '#engine/kernel/memory-plan'
 
 export const sessionLimits = {
@@ -50,7 +51,7 @@ export class TlsSessions {
 
   save(key: string, session: Session): void {
     this.delete(key)
-    this.#sessions.set(key, session)
+    this.#sessions.set(key, { ...session, bytes: copyToOwnBuffer(session.bytes) })
     this.#bytes += session.bytes.length
     for (const oldest of this.#sessions.keys()) {
       if (this.#bytes <= this.#bytesMax) return

@@ -3,6 +3,7 @@
 // next one (docs/internals/storage-layout.md, "Log entries"). `since` is the cluster feature level
 // from which a command or field may be written.
 
+import { copyToOwnBuffer } from '#base/own-bytes'
 import {
   attemptOutcomes,
   type AttemptResult,
@@ -386,7 +387,7 @@ function remembersHolder(command: CommandFields): boolean {
 
 export function encodeBatch(atMs: number, commands: readonly CommandFields[]): Uint8Array {
   // `pack` returns a view of a large shared buffer, which the log's entry would keep alive.
-  return Buffer.from(packr.pack([chooseBatchFormat(commands), atMs, commands]))
+  return copyToOwnBuffer(packr.pack([chooseBatchFormat(commands), atMs, commands]))
 }
 
 export function decodeBatch(payload: Uint8Array): CommandBatch {

@@ -5,6 +5,7 @@
 //
 // The order of the fields below is the stored format.
 
+import { copyToOwnBuffer } from '#base/own-bytes'
 import { AssertionFailure } from '#base/assert'
 import type {
   AttemptResult,
@@ -150,7 +151,7 @@ export function packEntry(atMs: number, proposed: readonly CommandFields[]): Pac
     }
     at += 1
   }
-  return { payload: Buffer.from(out.lend()), batch: { atMs, commands } }
+  return { payload: copyToOwnBuffer(out.lend()), batch: { atMs, commands } }
 }
 
 export function unpackEntry(payload: Uint8Array): CommandBatch {
