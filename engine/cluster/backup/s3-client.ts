@@ -215,6 +215,8 @@ async function findPool(uri: string | undefined, ca: string | undefined): Promis
   if (pools.size >= poolsMax) pools.clear()
   const tls = ca ? { ca } : {}
   const limits = {
+    // Over HTTP/2, undici's window of 256 KiB would limit a download from a distant region.
+    allowH2: false,
     maxResponseSize: answerBytesMax,
     keepAliveTimeout: keepAliveMs,
     keepAliveMaxTimeout: keepAliveMs,

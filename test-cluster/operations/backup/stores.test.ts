@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
+import { createSecureServer } from 'node:http2'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
@@ -17,7 +18,7 @@ import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { S3Client } from '#engine/cluster/backup/s3-client'
 import { uploadPieceBytes } from '#engine/cluster/backup/s3-store'
-import { httpServer, proxyServer } from '#engine/delivery/testing/test-servers'
+import { httpServer, listen, proxyServer } from '#engine/delivery/testing/test-servers'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { debianProgram } from '#test-cluster/rig/servers/debian-packages'
 import { installed } from '#test-cluster/rig/servers/installed'
@@ -145,6 +146,26 @@ test('backup.s3.proxy leads to a server that the node cannot resolve', async (t)
   )
   assert.equal(String((await client.send({ method: 'GET', key: 'k' })).body), 's3.test:9000')
   assert.deepEqual(open.asked, [`s3.test:9000 Basic ${btoa('me:hush')}`])
+})
+
+test('a server that prefers HTTP/2 is asked over HTTP/1.1, also through a proxy', async (t) => {
+  const folder = join(import.meta.dirname, '../../../engine/delivery/webhook/testdata')
+  const authorityFile = join(folder, 'certificate.pem')
+  const keys = { cert: await readFile(authorityFile), key: await readFile(join(folder, 'key.pem')) }
+  const server = createSecureServer({ ...keys, allowHTTP1: true }, ({ httpVersion }, response) =>
+    response.end(httpVersion),
+  )
+  const { port } = await listen(t, server)
+  const env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' }
+  const direct = {
+    endpoint: `https://localhost:${port}`,
+    addressing: 'path',
+    authorityFile,
+  } as const
+  for (const config of [direct, { ...direct, proxy: (await proxyServer(t, port)).url }]) {
+    const { body } = await new S3Client('bkt', config, env).send({ method: 'GET', key: 'k' })
+    assert.equal(String(body), '1.1')
+  }
 })
 
 test('a listing is read to its last page, and a web page is none', async (t) => {
