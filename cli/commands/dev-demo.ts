@@ -1,6 +1,7 @@
 // The demo of `schedctl dev --demo`: a receiver, a worker, a broker if available, some tasks, a
 // group, a schedule and a shop's jobs. Every row that it prints is a real delivery by the cluster.
 
+import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import { extname } from 'node:path'
 import { SchedulerClient, type TaskInput, Worker } from '#sdk'
@@ -15,6 +16,8 @@ const taskCount = 9
 const taskGapMs = 2_000
 const scheduleId = 'demo-every-5s'
 const scheduleEveryMs = 5_000
+/** Three nodes have just started on this machine, so the first writes can be slow. */
+const deadlineMs = 60_000
 /** The endpoint that schedctl uses by default. */
 const defaultEndpoint = '127.0.0.1:7400'
 
@@ -34,15 +37,16 @@ export interface DemoOptions {
 
 /**
  * Starts the demo. Every server and client is registered in `started`, so that the caller can stop
- * them even if a later step fails.
+ * them even if a later step fails, or Ctrl-C interrupts it.
  */
 export async function runDemo(options: DemoOptions, started: AsyncDisposableStack): Promise<void> {
   const { say, receiverPort, endpoints } = options
   const url = `http://127.0.0.1:${receiverPort}/hook`
   const show = createDeliveryPrinter(options)
-  const server = await listen(receiverPort, (request) => show(parseWebhookDelivery(request)))
+  const server = createReceiver((request) => show(parseWebhookDelivery(request)))
   started.defer(() => server.close().closeAllConnections())
-  const client = started.adopt(new SchedulerClient({ endpoints }), (own) => own.close())
+  await once(server.listen(receiverPort, '127.0.0.1'), 'listening')
+  const client = started.adopt(new SchedulerClient({ endpoints, deadlineMs }), (own) => own.close())
   const worker = new Worker({
     client,
     handlers: {
@@ -226,14 +230,10 @@ function formatDelivery(
   return formatRow([arrived, by, taskId, `${attempt}`, paint(colour, `${lateMs} ms`)])
 }
 
-function listen(port: number, onDelivery: (request: IncomingMessage) => void): Promise<Server> {
-  const server = createServer((request, response) => {
+function createReceiver(onDelivery: (request: IncomingMessage) => void): Server {
+  return createServer((request, response) => {
     onDelivery(request)
     request.resume()
     response.end('ok\n')
-  })
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(port, '127.0.0.1', () => resolve(server))
   })
 }

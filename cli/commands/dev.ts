@@ -99,22 +99,23 @@ async function dev(options: DevOptions): Promise<number> {
     say(`  export SCHEDD_ENDPOINTS=${urls.join()} SCHEDCTL_ENDPOINTS=${cluster.endpoints.join()}`)
   }
   const demo = new AsyncDisposableStack()
-  try {
-    if (options.demo === true) {
-      const { runDemo } = await import('./dev-demo.ts')
-      const { endpoints, processes } = cluster
-      const receiverPort = port + demoPortOffset
-      await runDemo({ say, dashboard, endpoints, receiverPort, pid: processes[0]?.pid }, demo)
+  if (options.demo === true) {
+    const { runDemo } = await import('./dev-demo.ts')
+    const { endpoints, processes } = cluster
+    const receiverPort = port + demoPortOffset
+    const settings = { say, dashboard, endpoints, receiverPort, pid: processes[0]?.pid }
+    try {
+      await Promise.race([runDemo(settings, demo), ended])
+    } catch (error) {
+      if ((error as { readonly code?: string }).code === 'EADDRINUSE') {
+        // Otherwise this process would keep restarting the nodes forever.
+        stopped.value = true
+        await demo.disposeAsync()
+        await cluster.close()
+        return reportTakenPort(receiverPort)
+      }
+      say(`warning: the cluster runs, but a part of the demo is missing: ${errorMessage(error)}`)
     }
-  } catch (error) {
-    // Otherwise this process would keep restarting the nodes forever.
-    stopped.value = true
-    await demo.disposeAsync()
-    await cluster.close()
-    process.stderr.write(
-      `the demo did not start: ${explainDemoError(error, port + demoPortOffset)}\n`,
-    )
-    return 1
   }
   say('')
   say('Ctrl-C stops everything; the data stays.')
@@ -212,11 +213,10 @@ function reportUsageError(message: string): number {
   return 2
 }
 
-function explainDemoError(error: unknown, receiverPort: number): string {
-  const { code } = error as { readonly code?: string }
-  if (code !== 'EADDRINUSE') return errorMessage(error)
-  return (
-    `port ${receiverPort} is taken, where it receives webhooks.\n` +
-    'Is another one running? End it, or choose other ports with --port'
+function reportTakenPort(receiverPort: number): number {
+  process.stderr.write(
+    `the demo did not start: port ${receiverPort} is taken, where it receives webhooks.\n` +
+      'Is another one running? End it, or choose other ports with --port\n',
   )
+  return 1
 }
