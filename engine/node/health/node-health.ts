@@ -24,6 +24,7 @@ import type { Host, RaftGroupHandle } from '#raft/host'
 import { measureClockSkew } from './clock-health.ts'
 import { DiskHealth } from './disk-health.ts'
 import { MemoryWatch } from './memory-watch.ts'
+import { MetadataLag } from './metadata-lag.ts'
 import { hasLeader, isMajorityAlive, outageAfterMs } from './outage-watch.ts'
 import { ReachedLimits } from './reached-limits.ts'
 import { asideLimits, type Headcount, StandAside } from './stand-aside.ts'
@@ -53,6 +54,7 @@ interface Node {
   readonly host: Host
   readonly keyring: Keyring
   readonly resources: MetadataClient
+  readonly startedMetadata: { readonly machine: { readonly appliedIndex: number } } | undefined
   readonly topology: Topology
   readonly background: { readonly load: LoadMeter }
   readonly shards: {
@@ -78,6 +80,7 @@ export class NodeHealth {
   #isolatedCount = 1
   #isDiskSuspect = false
   readonly #stalls = new RecentEvents(spikeLimits.windowMs)
+  readonly #metadataLag = new MetadataLag()
   #checkedAtMs = Infinity
   #keys = { generation: -1, areLacking: false }
 
@@ -92,6 +95,7 @@ export class NodeHealth {
   }
 
   readVitals(): WireVitals {
+    const { startedMetadata } = this.#node
     return {
       links: this.#node.peers.listLinks(),
       writeMs: Math.ceil(this.disk.currentMs),
@@ -99,12 +103,14 @@ export class NodeHealth {
       aside: this.aside.isAside,
       lacksKeys: this.#keys.areLacking,
       diskRoomBytes: this.#node.diskSpace.reportedRoomBytes,
+      ...(startedMetadata && { metadataIndex: startedMetadata.machine.appliedIndex }),
     }
   }
 
   /** A slow disk or a wrong clock is no reason, since the node passes calls on as fast as ever. */
   whyNotServing(): string | undefined {
     if (this.isCutOff) return 'it is cut off from some shards'
+    if (this.#metadataLag.isBehind && this.aside.has('metadata')) return 'its metadata is behind'
     return this.aside.isAsideFor('answers') ? 'it is much slower than its peers' : undefined
   }
 
@@ -153,6 +159,7 @@ export class NodeHealth {
         measureClockSkew(clocks, this.#node.nodeIds(), this.aside.has('clock')),
       ),
       keys: findLackingKeys(comparison, this.aside.has('keys')),
+      metadata: this.#metadataLag.judge(clock.monotonicMs(), comparison),
     }
     // A node that hears nobody cannot tell whether it has recovered.
     const symptoms = living.length === 0 && nodes.length > 1 ? ofDisk : { ...ofDisk, ...ofPeers }

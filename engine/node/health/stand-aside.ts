@@ -23,7 +23,7 @@ export const asideLimits = {
   restMsMax: 320_000,
 } as const
 
-export type SymptomKind = 'link' | 'disk' | 'answers' | 'clock' | 'keys' | 'space'
+export type SymptomKind = 'link' | 'disk' | 'answers' | 'clock' | 'keys' | 'metadata' | 'space'
 
 export interface Symptom {
   readonly text: string

@@ -1,5 +1,5 @@
-// Pauses a queue while one node gets heartbeats, but no log entries. docs/reference/queue-rules.md
-// states the known fault. If its test fails because no task starts, correct that page and the test.
+// Pauses a queue while one node gets heartbeats, but no log entries. A failure means that this node
+// starts the paused queue's tasks, or that the remedy stops work when nobody has missed anything.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -30,11 +30,13 @@ test("a node that gets only the metadata group's entries obeys a pause", () =>
     assert.equal(scene.requests().length, 0)
   }))
 
-test('known fault: a node that gets no entries at all starts the tasks of a paused queue', () =>
+test('a node that gets no entries at all stands aside, so the pause holds', () =>
   playScene({ shards: 6, timing }, async (scene) => {
     await pauseBesideSickNode(scene, scene.cluster.network.losingAllEntries)
-    assert.notEqual(scene.requests().length, 0)
-    // The manual tells the operator to look for this finding.
+    assert.equal(scene.requests().length, 0)
     const { findings } = await scene.call('GetClusterStatus', {})
-    assert.ok(findings.some(({ kind }) => kind === 'FINDING_KIND_REPLICA_BEHIND'))
+    assert.match(JSON.stringify(findings), /stays behind its peers', so it stands aside/)
+    await scene.call('ResumeQueue', { queueId: 'charges' })
+    await scene.pass(10)
+    assert.equal(scene.requests().length, 40)
   }))
