@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -52,7 +53,7 @@ test('a single node gets sixteen shards, and stays as it is at its next start', 
   assert.equal(await countShards(t, port, directory, '3'), 16)
 })
 
-test('a directory with one shard opens, and a demo whose tasks it refuses ends', async (t) => {
+test('a directory with one shard opens, and only a taken port ends its demo', async (t) => {
   const port = await claimPorts(t)
   const earlier = await clusterFor(t, { nodes: 1, shards: 1, basePort: port, name: 'dev' })
   await earlier.start()
@@ -61,14 +62,34 @@ test('a directory with one shard opens, and a demo whose tasks it refuses ends',
   assert.equal(await countShards(t, port, earlier.directory), 1)
 
   const where = ['--nodes', '1', '--port', `${port}`, '--directory', earlier.directory]
-  const { status, stderr } = spawnSync(process.execPath, [program, 'dev', '--demo', ...where], {
+  const words = [program, 'dev', '--demo', ...where]
+  const squatter = createServer().listen(port + 90, '127.0.0.1')
+  await once(squatter, 'listening')
+  const { status, stderr } = spawnSync(process.execPath, words, {
     encoding: 'utf8',
     timeout: 90_000,
     killSignal: 'SIGKILL',
   })
-  assert.match(stderr, /^the demo did not start: /m)
+  await once(squatter.close(), 'close')
+  assert.match(stderr, /^the demo did not start: port \d+ is taken/m)
   assert.doesNotMatch(stderr, /: info: /)
   assert.equal(status, 1)
+
+  // The queue's quota refuses the demo's tasks.
+  const dev = spawn(process.execPath, words)
+  const ended = once(dev, 'exit')
+  t.after(() => dev.kill())
+  const lines: string[] = []
+  for await (const line of createInterface(dev.stdout)) {
+    lines.push(line)
+    if (line.startsWith('Ctrl-C')) break
+  }
+  assert.match(lines.join('\n'), /^warning: the cluster runs, but a part of the demo is missing/m)
+  const client = new SchedulerClient({ endpoints: [`127.0.0.1:${port}`] })
+  await client.call('GetClusterStatus', {}).finally(() => client.close())
+  dev.stdout.resume()
+  dev.kill()
+  assert.deepEqual(await ended, [0, null])
 })
 
 test('the data of an earlier release is migrated and finalized', async (t) => {

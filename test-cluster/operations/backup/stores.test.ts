@@ -149,8 +149,8 @@ test('backup.s3.proxy leads to a server that the node cannot resolve', async (t)
 })
 
 test('a server that prefers HTTP/2 is asked over HTTP/1.1, also through a proxy', async (t) => {
-  const folder = join(import.meta.dirname, '../../../engine/delivery/webhook/testdata')
-  const authorityFile = join(folder, 'certificate.pem')
+  const folder = join(import.meta.dirname, '../../rig/testdata')
+  const authorityFile = join(folder, 'localhost.pem')
   const keys = { cert: await readFile(authorityFile), key: await readFile(join(folder, 'key.pem')) }
   const server = createSecureServer({ ...keys, allowHTTP1: true }, ({ httpVersion }, response) =>
     response.end(httpVersion),

@@ -40,3 +40,13 @@ test('a node that gets no entries at all stands aside, so the pause holds', () =
     await scene.pass(10)
     assert.equal(scene.requests().length, 40)
   }))
+
+test('ASIDE-5: a metadata group without a leader stops no dispatch', () =>
+  playScene({ shards: 6, timing }, async (scene) => {
+    await scene.pass(10)
+    const scheduleTime = toTimestamp(scene.nowMs + 20_000)
+    await scene.createTasks('mail', 40, () => ({ scheduleTime }))
+    scene.cluster.network.silencedGroups.add(0)
+    await scene.pass(25)
+    assert.equal(scene.requests().length, 40)
+  }))
