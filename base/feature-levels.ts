@@ -161,6 +161,8 @@ export const rulesSince = {
   backfillsWaitForRoom: 16,
   /** A schedule keeps the outcome of each run whose record is removed (OUTCOME-1). */
   schedulesRememberOccurrences: 17,
+  /** A job whose process has died may have begun a step, so its timeouts stay (SIGNAL-4). */
+  crashesMayHideSteps: 17,
   /** A run that a pause skips or lets expire has no MISSED callback (CALLBACK-4). */
   pausesCallNoHandler: 17,
   /** An update of a schedule's runs gives manual and backfilled ones its payload and target. */

@@ -40,6 +40,7 @@ const byCode: Readonly<Record<string, number>> = {
   TASK_DELIVERED: exitCodes.conflict,
   GROUP_REFUSED: exitCodes.conflict,
   STEP_REFUSED: exitCodes.conflict,
+  REPAIR_REFUSED: exitCodes.conflict,
   BACKFILL_REFUSED: exitCodes.conflict,
   REQUEST_REUSED: exitCodes.usage,
   DEDUPE_KEY_HELD: exitCodes.conflict,

@@ -89,6 +89,7 @@ const remedies: Readonly<Record<string, string>> = {
   TASK_NOT_COMPLETED: waitForTask,
   TASK_IN_FLIGHT: waitForTask,
   STEP_REFUSED: 'see what the job has done with "task steps"',
+  REPAIR_REFUSED: 'see what it has done with "task explain", before you add --force',
   BACKFILL_REFUSED: 'see what is known with "schedule occurrences"',
   GROUP_REFUSED: 'inspect it with "group get" and "task explain"',
   STALE_LEASE: 'stop working on it: the attempt is over, as "task attempts" shows',

@@ -56,6 +56,8 @@ export const errorTable = {
   STEP_REFUSED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** A backfill cannot tell whether some of its times have run. Narrow it, or set `force`. */
   BACKFILL_REFUSED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
+  /** Running the task again is known to be harmful. The message says why. `force` overrides it. */
+  REPAIR_REFUSED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The resource has changed since you read its `etag`. Read it again before you retry. */
   VERSION_MISMATCH: { grpc: status.ABORTED, tryAgain: 'no' },
   /** The request id was used before for a different request. */

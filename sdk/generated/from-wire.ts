@@ -84,6 +84,7 @@ import type {
   ReadWarning,
   ReceiverHealth,
   RedisStreamDestination,
+  RepairHazard,
   Retention,
   RetryPolicyOfTask,
   RetryRule,
@@ -465,6 +466,14 @@ export function taskCopyOf(wire: MessageOutputs['TaskCopy']): TaskCopy {
   }
 }
 
+export function repairHazardOf(wire: MessageOutputs['RepairHazard']): RepairHazard {
+  return {
+    code: wire.code,
+    message: wire.message,
+    allowsNewKey: wire.allowsNewKey,
+  }
+}
+
 export function deadLetterOf(wire: MessageOutputs['DeadLetter']): ReturnedDeadLetter {
   return {
     task: taskOf(wire.task ?? unset('Task')),
@@ -478,6 +487,7 @@ export function deadLetterOf(wire: MessageOutputs['DeadLetter']): ReturnedDeadLe
     settled: wire.settled,
     callerMovedOn: wire.callerMovedOn,
     mayHaveCompensated: wire.mayHaveCompensated,
+    hazard: wire.hazard ? repairHazardOf(wire.hazard) : undefined,
   }
 }
 
@@ -1133,6 +1143,7 @@ export function operationNoteOf(wire: MessageOutputs['OperationNote']): Operatio
     count: Number(wire.count),
     message: wire.message,
     exampleId: wire.exampleId,
+    taskIds: wire.taskIds,
   }
 }
 

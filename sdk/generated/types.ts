@@ -2272,6 +2272,21 @@ export interface TaskCopy {
   readonly state: TaskState | undefined
 }
 
+/** The harm that running a task again is known to do. */
+export interface RepairHazard {
+  /**
+   * One of `SUCCEEDED_LATE`, `SETTLED`, `COPY_UNFINISHED`, `COPY_PARTLY_DONE`,
+   * `CALLER_COMPENSATED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`.
+   */
+  readonly code: string
+  /** The message of the refusal, which gives the cause and what to do. */
+  readonly message: string
+  /**
+   * True if a redrive of this task by its id needs no `force` when it has a new idempotency key.
+   */
+  readonly allowsNewKey: boolean
+}
+
 /** A FAILED task of a queue, with the details of its failure. */
 export interface DeadLetter {
   /** The task, in the view asked for. */
@@ -2313,6 +2328,8 @@ export interface DeadLetter {
    * job afresh.
    */
   readonly mayHaveCompensated?: boolean
+  /** Why a redrive is refused without `force`. It is unset if no harm is known. */
+  readonly hazard?: RepairHazard | undefined
 }
 
 /** A {@link DeadLetter} as the client returns it, with these fields set. */
@@ -3454,6 +3471,8 @@ export interface OperationNote {
   readonly message: string
   /** The id of one of the resources. */
   readonly exampleId: string
+  /** The first 20 ids, if these are tasks that a repair has left out because it would do harm. */
+  readonly taskIds?: readonly string[]
 }
 
 /** A long-running operation. It survives failovers and continues from where it was. */

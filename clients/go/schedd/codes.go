@@ -40,6 +40,7 @@ const (
 	ErrGroupRefused        Code = "GROUP_REFUSED"
 	ErrStepRefused         Code = "STEP_REFUSED"
 	ErrBackfillRefused     Code = "BACKFILL_REFUSED"
+	ErrRepairRefused       Code = "REPAIR_REFUSED"
 	ErrVersionMismatch     Code = "VERSION_MISMATCH"
 	ErrRequestReused       Code = "REQUEST_REUSED"
 	ErrStaleLease          Code = "STALE_LEASE"

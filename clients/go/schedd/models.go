@@ -1575,6 +1575,8 @@ type DeadLetter struct {
 	// keeps the finished steps, although those may have undone them. A new idempotency key starts
 	// the job afresh.
 	MayHaveCompensated bool
+	// Why a redrive is refused without `force`. It is unset if no harm is known.
+	Hazard RepairHazard
 }
 
 // TaskCopy is a copy that runs a finished task again.
@@ -1583,6 +1585,17 @@ type TaskCopy struct {
 	TaskID string `api:"taskId"`
 	// The state of the copy.
 	State TaskState
+}
+
+// RepairHazard is the harm that running a task again is known to do.
+type RepairHazard struct {
+	// One of `SUCCEEDED_LATE`, `SETTLED`, `COPY_UNFINISHED`, `COPY_PARTLY_DONE`,
+	// `CALLER_COMPENSATED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`.
+	Code string
+	// The message of the refusal, which gives the cause and what to do.
+	Message string
+	// True if a redrive of this task by its id needs no `force` when it has a new idempotency key.
+	AllowsNewKey bool
 }
 
 // TaskFilter is a filter that selects tasks. Fields are joined by AND, the values of a repeated
@@ -1931,6 +1944,8 @@ type OperationNote struct {
 	Message string
 	// The id of one of the resources.
 	ExampleID string `api:"exampleId"`
+	// The first 20 ids, if these are tasks that a repair has left out because it would do harm.
+	TaskIDs []string `api:"taskIds"`
 }
 
 // JobStep is a step of a job.

@@ -53,7 +53,7 @@ export function addNote(
   key: string,
   count: number = 1,
 ): void {
-  const note = { code, count: String(count), message: texts[code], exampleId: idOf(key) }
+  const note = { code, count: String(count), message: texts[code], exampleId: idOf(key), taskIds: [] }
   if (count > 0) tally.notes = mergeNotes(tally.notes, [note])
 }
 

@@ -147,5 +147,6 @@ function toWire(found: FoundTask, related: RelatedTasks, full: boolean): Output<
     settled: superseder?.outcome === 'SUCCEEDED',
     callerMovedOn: hasCallerMovedOn(related, task),
     mayHaveCompensated: mayHaveCompensated(related, task),
+    hazard: null,
   }
 }

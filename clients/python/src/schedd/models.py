@@ -1452,6 +1452,20 @@ class TaskCopy:
 
 
 @dataclass(frozen=True)
+class RepairHazard:
+    """The harm that running a task again is known to do."""
+
+    code: str = ""
+    """One of `SUCCEEDED_LATE`, `SETTLED`, `COPY_UNFINISHED`, `COPY_PARTLY_DONE`,
+    `CALLER_COMPENSATED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`."""
+    message: str = ""
+    """The message of the refusal, which gives the cause and what to do."""
+    allows_new_key: bool = False
+    """True if a redrive of this task by its id needs no `force` when it has a new idempotency
+    key."""
+
+
+@dataclass(frozen=True)
 class DeadLetter:
     """A FAILED task of a queue, with the details of its failure."""
 
@@ -1485,6 +1499,8 @@ class DeadLetter:
     """True if the job, or a failed job that it has called, took steps after a failure. A redrive
     keeps the finished steps, although those may have undone them. A new idempotency key starts the
     job afresh."""
+    hazard: RepairHazard | None = None
+    """Why a redrive is refused without `force`. It is unset if no harm is known."""
 
 
 OperationKind = Annotated[Literal[
@@ -1563,6 +1579,8 @@ class OperationNote:
     """A human-readable description. It is worded to follow `count`."""
     example_id: str = ""
     """The id of one of the resources."""
+    task_ids: Sequence[str] = field(default_factory=list)
+    """The first 20 ids, if these are tasks that a repair has left out because it would do harm."""
 
 
 @dataclass(frozen=True)
