@@ -46,6 +46,7 @@ export {
   findUncountedSuccess,
   hasSucceeded,
   isKnownDone,
+  maySucceedLate,
 } from './attempts/late-success.ts'
 export { type LeaseListener, noSession, timeoutAtMs } from './attempts/leases.ts'
 export { formatIdempotencyKey, isContentInDoubt, mayKeyBeUsed } from './tasks/revisions.ts'
@@ -71,7 +72,12 @@ export * from './records/records.ts'
 export * from './records/log-lines.ts'
 export * from './records/step-records.ts'
 export { findStepFault, mayStoreSteps } from './steps/save-step.ts'
-export { findObstacleToRepair, isSeenTimeout } from './steps/late-signals.ts'
+export {
+  findObstacleToRepair,
+  hasLostProcess,
+  isSeenTimeout,
+  mayHideStep,
+} from './steps/late-signals.ts'
 export { isSafeToRepeat } from './steps/redrive-steps.ts'
 export { listStepsToRedrive, wasCaught } from './steps/step-failures.ts'
 export { listGrantedSteps } from './steps/step-order.ts'

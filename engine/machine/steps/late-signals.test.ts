@@ -39,10 +39,19 @@ class WaitingJob {
     this.shard.apply({ type: 'BlameStep', key, token, name })
   }
 
-  end(outcome: AttemptResult['outcome']): void {
+  end(outcome: AttemptResult['outcome'], errorType?: string): void {
     const { clockMs } = this.shard.shell.machine
     const suspends = outcome === 'SNOOZED' && { awaitsSteps: true, agesAnew: true }
-    this.shard.run('job', outcome, { startedAtMs: clockMs, endedAtMs: clockMs, ...suspends })
+    const details =
+      errorType === undefined
+        ? undefined
+        : ({ kind: 'WORKER', errorType, contentType: '', truncated: false } as const)
+    this.shard.run('job', outcome, {
+      startedAtMs: clockMs,
+      endedAtMs: clockMs,
+      details,
+      ...suspends,
+    })
     this.shard.advance(clockMs + 2_000)
   }
 
@@ -73,6 +82,7 @@ const passes = {
   runsOutOfRetries: { isStep: false, act: (job) => job.end('FAILED_RETRYABLE') },
   snoozes: { isStep: false, act: (job) => job.end('SNOOZED') },
   hangs: { isStep: true, act: (job) => job.end('TIMED_OUT') },
+  losesItsProcess: { isStep: true, act: (job) => job.end('FAILED_RETRYABLE', 'ProcessCrashed') },
   cancelsOrder: {
     isStep: true,
     act(job) {
@@ -142,6 +152,17 @@ test('SIGNAL-5: a late signal overtakes its twin, but no outcome that came betwe
     const list = job.shard.task('job').extra?.steps?.list ?? []
     assert.equal(list.map(({ name }) => name).join(' '), expected)
   }
+})
+
+test('a crash of its process keeps a job from a late signal only from feature level 17', () => {
+  const answers = [16, 17].map((level) => {
+    const job = new WaitingJob(level)
+    job.end('SNOOZED')
+    job.begin()
+    passes.losesItsProcess.act(job)
+    return job.signal()
+  })
+  assert.deepEqual(answers, ['NEEDS_REDRIVE', 'STEP_BEGAN'])
 })
 
 test('a job that has died below feature level 16 accepts its signal after the finalize', () => {

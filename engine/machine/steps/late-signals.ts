@@ -23,12 +23,16 @@ export function isSeenTimeout({ kind, state, sender }: StepRecord): boolean {
   return kind === 'SIGNAL' && state === 'COMPLETED' && sender === undefined
 }
 
-/** Returns why a signal cannot replace the timeout of this wait, or undefined if it can. */
+/**
+ * Returns why a signal cannot replace the timeout of this wait, or undefined if it can.
+ * `countsCrashes` says whether the rule `crashesMayHideSteps` holds.
+ */
 export function findObstacleToRepair(
   task: TaskRecord,
   wait: StepRecord,
+  countsCrashes: boolean,
 ): LateSignalCause | undefined {
-  if (isSeenTimeout(wait) && mayHaveActedOn(task, wait)) return 'STEP_BEGAN'
+  if (isSeenTimeout(wait) && mayHaveActedOn(task, wait, countsCrashes)) return 'STEP_BEGAN'
   if (task.state !== 'FAILED') return 'NOT_DEAD'
   return hasDiedOfOwnError(task) ? undefined : 'OTHER_FAILURE'
 }
@@ -44,13 +48,14 @@ export function findObstacleToRepair(
  * Two equally long waits of one pass can also end hours apart, if a slow step ran between their
  * starts. An outcome in that time may have beaten the later wait, so the signal stays behind it.
  */
-export function findPlaceOfLateSignal(task: TaskRecord, wait: StepRecord): number {
+export function findPlaceOfLateSignal(state: State, task: TaskRecord, wait: StepRecord): number {
+  const countsCrashes = isRuleActive(state, 'crashesMayHideSteps')
   const lengthMs = wait.endedAtMs - wait.startedAtMs
   const isReplaceable = (step: StepRecord): boolean =>
     isSeenTimeout(step) &&
     step.token === wait.token &&
     (step.endedAtMs === wait.endedAtMs || step.endedAtMs - step.startedAtMs === lengthMs) &&
-    !mayHaveActedOn(task, step)
+    !mayHaveActedOn(task, step, countsCrashes)
   const { list } = task.extra?.steps ?? noSteps
   const upToWait = isSeenTimeout(wait) ? list.slice(0, list.indexOf(wait) + 1) : list
   const lastRivalAt = upToWait.findLastIndex(
@@ -67,19 +72,19 @@ function hasDiedOfOwnError({ attempts, endReason, extra }: TaskRecord): boolean 
 }
 
 /** Returns whether a step may have begun since a handler was given the timeout. */
-function mayHaveActedOn(task: TaskRecord, wait: StepRecord): boolean {
+function mayHaveActedOn(task: TaskRecord, wait: StepRecord, countsCrashes: boolean): boolean {
   const { list } = task.extra?.steps ?? noSteps
   if (wait.isTimeoutFinal === true || wait.stepCountAtChange !== list.length) return true
   return task.attempts.some(
     (attempt) =>
       attempt.token > wait.token &&
       attempt.endedAtMs >= wait.endedAtMs &&
-      mayHideStep(task, attempt),
+      (mayHideStep(task, attempt) || (countsCrashes && hasLostProcess(attempt))),
   )
 }
 
 /** A step is stored only when it ends, so an attempt that was cut short may have left no trace. */
-function mayHideStep(task: TaskRecord, attempt: AttemptRecord): boolean {
+export function mayHideStep(task: TaskRecord, attempt: AttemptRecord): boolean {
   const reported = attempt.output?.steps ?? []
   return (
     maySucceedLate(attempt) ||
@@ -89,12 +94,21 @@ function mayHideStep(task: TaskRecord, attempt: AttemptRecord): boolean {
 }
 
 /**
+ * Returns whether the process that ran the attempt has died under its worker. The worker reports
+ * that as a failure, but unlike an error of the handler it can strike in the middle of a step.
+ */
+export function hasLostProcess({ details }: AttemptRecord): boolean {
+  return details?.errorType === 'ProcessCrashed' || details?.errorType === 'ProcessKilled'
+}
+
+/**
  * Marks the timeouts that a step may have followed, while the task's record still shows that. A
  * redrive forgets failed steps, and later attempts push earlier ones out of the record.
  */
 export function markFinalTimeouts(state: State, task: TaskRecord, steps: Steps): Steps {
+  const countsCrashes = isRuleActive(state, 'crashesMayHideSteps')
   const isNewlyFinal = (step: StepRecord): boolean =>
-    isSeenTimeout(step) && step.isTimeoutFinal !== true && mayHaveActedOn(task, step)
+    isSeenTimeout(step) && step.isTimeoutFinal !== true && mayHaveActedOn(task, step, countsCrashes)
   if (!isRuleActive(state, 'lateSignalsRepair') || !steps.list.some(isNewlyFinal)) return steps
   const list = steps.list.map((step) =>
     isNewlyFinal(step) ? { ...step, isTimeoutFinal: true } : step,

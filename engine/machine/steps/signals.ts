@@ -100,7 +100,7 @@ function completeWait(state: State, task: TaskRecord, step: StepRecord, signal: 
 }
 
 function replaceTimeout(state: State, task: TaskRecord, wait: StepRecord, signal: Signal): void {
-  const at = findPlaceOfLateSignal(task, wait)
+  const at = findPlaceOfLateSignal(state, task, wait)
   if (at < 0) return completeWait(state, task, wait, signal)
   const { result, sender, arrivedAtMs: endedAtMs } = signal
   const steps = task.extra?.steps ?? noSteps
@@ -122,7 +122,7 @@ function findCauseOfLateness(
   // its task may still wait for the children that it has started.
   if (hasSucceeded(task) || (hasEnded(task) && task.state !== 'FAILED')) return 'JOB_ENDED'
   if (step === undefined || !hasTimedOut(state, step)) return undefined
-  const obstacle = findObstacleToRepair(task, step)
+  const obstacle = findObstacleToRepair(task, step, isRuleActive(state, 'crashesMayHideSteps'))
   return obstacle ?? (isRuleActive(state, 'lateSignalsRepair') ? undefined : 'NOT_FINALIZED')
 }
 
