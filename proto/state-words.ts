@@ -4,7 +4,7 @@
 
 /** The words for RETRYING tasks that have not failed. They are values of the enum RetryingKind. */
 export const snoozedWords = ['SNOOZED', 'SLEEPING', 'WAITING'] as const
-/** BACKOFF selects the others, which lists show as RETRYING. That word selects all of them. */
+/** BACKOFF is the API's name for the others. Lists show them as RETRYING, which selects only them. */
 export const retryingWords: readonly RetryingWord[] = ['BACKOFF', ...snoozedWords]
 
 export type RetryingWord = 'BACKOFF' | (typeof snoozedWords)[number]
@@ -42,9 +42,13 @@ export function parseStateWords<State extends string>(
   words: readonly (State | RetryingWord)[],
 ): { states: (State | 'RETRYING')[]; retryingKinds: RetryingWord[] } {
   const isKind = (word: string): word is RetryingWord => retryingWords.some((one) => one === word)
+  const kinds = new Set(
+    words.map((word) => (word === 'RETRYING' ? 'BACKOFF' : word)).filter(isKind),
+  )
   return {
     states: [...new Set(words.map((word) => (isKind(word) ? 'RETRYING' : word)))],
-    retryingKinds: words.some((word) => word === 'RETRYING') ? [] : words.filter(isKind),
+    // Without kinds the server can answer from its counters.
+    retryingKinds: kinds.size === retryingWords.length ? [] : [...kinds],
   }
 }
 
@@ -53,8 +57,10 @@ export function formatStateWords(
   states: readonly string[] = [],
   retryingKinds: readonly string[] = [],
 ): string[] {
-  const kinds = retryingKinds.map((kind) => kind.replace('RETRYING_KIND_', ''))
+  const kinds = (retryingKinds.length > 0 ? retryingKinds : retryingWords).map((kind) =>
+    kind.replace('RETRYING_KIND_', '').replace('BACKOFF', 'RETRYING'),
+  )
   return states
     .map((state) => state.replace('TASK_STATE_', ''))
-    .flatMap((word) => (word === 'RETRYING' && kinds.length > 0 ? kinds : [word]))
+    .flatMap((word) => (word === 'RETRYING' ? kinds : [word]))
 }

@@ -15,8 +15,7 @@ import {
 } from '../input/values.ts'
 
 export const taskFilterOptions = {
-  '--state <states>':
-    'filter by states, such as failed,sleeping; retrying is backoff, snoozed, sleeping or waiting',
+  '--state <states>': 'filter by states, as lists show them, such as failed,retrying,sleeping',
   '--queue <queues>': 'filter by queues, comma-separated',
   ...flags.selector,
   '--schedule <id>': 'only occurrences of this schedule',

@@ -182,7 +182,7 @@ test('a task that waits for a retry is a problem, unless most attempts succeed',
   const failedMs = p.f.cluster.nowMs
   await p.failWith('flaky', 'busy', { outcome: 'FAILED_RETRYABLE' })
   const { title, error, sinceTime, severity, remedy } = await p.get('attempts-failing/default')
-  assert.match(remedy, /out of attempts\. To list them without sleeping jobs, use --state backoff/)
+  assert.match(remedy, /out of attempts\.$/)
   assert.deepEqual(
     [title, error, timestampMs(sinceTime), severity],
     [

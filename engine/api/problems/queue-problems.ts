@@ -81,11 +81,10 @@ export function findFailingAttempts(queue: QueueTotals, { criteria }: ProblemInp
       ),
       remedy: joinSentences(
         'Fix the receiver or the handler before the tasks run out of attempts.',
-        retrying > 0
-          ? 'To list them without sleeping jobs, use --state backoff.'
-          : blockedHost === '' &&
-              'No task waits for a retry now. This covers the last minute, and clears by itself ' +
-                'once attempts stop failing.',
+        retrying === 0 &&
+          blockedHost === '' &&
+          'No task waits for a retry now. This covers the last minute, and clears by itself ' +
+            'once attempts stop failing.',
       ),
       command: `task list --queue ${id} --state retrying`,
       brief: [

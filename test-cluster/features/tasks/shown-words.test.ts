@@ -83,16 +83,15 @@ test('what is shown can be selected', async (t) => {
       [...shown].flatMap(([word, tasks]) => idsOf(tasks).map((id) => `${word},${id}`)).sort(),
     )
     assert.equal(shown.size, 10, [...shown.keys()].join())
-    for (const [name, tasks] of shown) {
-      // RETRYING has always selected every task between attempts.
-      const word = name === 'RETRYING' ? 'BACKOFF' : name
+    for (const [word, tasks] of shown) {
       assert.deepEqual(await list(`--state ${word.toLowerCase()}`), idsOf(tasks), word)
       assert.deepEqual(idsOf(await listByRest(word)), idsOf(tasks), word)
       await run(`task wait ${idsOf(tasks)[0]} --state ${word} --for 1s`)
     }
     await assert.rejects(run('task wait failing --state sleeping --for 10ms'), /still RETRYING/)
-    assert.deepEqual(await list('--state retrying'), retrying)
-    assert.deepEqual(await list('--state sleeping,retrying'), retrying)
+    assert.deepEqual(await list('--state backoff'), ['failing'])
+    assert.deepEqual(await list('--state sleeping,retrying'), ['failing', 'napping'])
+    assert.deepEqual(await list('--state retrying,snoozed,sleeping,waiting'), retrying)
     assert.deepEqual(await list('--state sleeping,failed'), ['dead', 'napping'])
   })
 
@@ -123,8 +122,8 @@ test('what is shown can be selected', async (t) => {
     for (const command of ['cancel', 'label --set a=b']) {
       const say = async (state: string): Promise<string> =>
         Object.values(await run(`task ${command} --state ${state} --dry-run`)).join()
-      assert.match(await say('retrying'), /3 snoozed, sleeping or waiting/)
-      assert.doesNotMatch(await say('backoff'), /snoozed/)
+      assert.match(await say('snoozed,sleeping,waiting'), /3 snoozed, sleeping or waiting/)
+      assert.doesNotMatch(await say('retrying'), /snoozed/)
     }
   })
 

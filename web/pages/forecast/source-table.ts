@@ -33,7 +33,7 @@ export function sourceTable(
 function renderSourceCell(source: Source, route: Route): ComponentChildren {
   const { times, scheduleIds = [], scheduleCount, queue = '' } = source
   if (times === undefined || times === '') {
-    const query = { queue, states: 'PENDING,RETRYING' }
+    const query = { queue, states: 'PENDING,RETRYING,SNOOZED,SLEEPING,WAITING' }
     return h('a', { href: linkTo(route, { page: 'tasks', query }) }, 'Single tasks')
   }
   const named = scheduleIds.slice(0, namedMax)

@@ -14,7 +14,12 @@ export const jobPollMs = 5_000
 
 /** The three counts of a job, with the task states that each includes. */
 export const jobCounts = [
-  { name: 'Waiting', field: 'waitingCount', states: 'PENDING,READY,RETRYING', tone: '' },
+  {
+    name: 'Waiting',
+    field: 'waitingCount',
+    states: 'PENDING,READY,RETRYING,SNOOZED,SLEEPING,WAITING',
+    tone: '',
+  },
   { name: 'Running', field: 'runningCount', states: 'CLAIMED,RUNNING', tone: '' },
   { name: 'Failed', field: 'failedCount', states: 'FAILED', tone: 'bad' },
 ] as const

@@ -195,7 +195,7 @@ function isOrderRefused({ violations }: ApiError): boolean {
 }
 
 function orderNote(route: Route, order: Order): ComponentChildren {
-  const href = linkTo(route, { query: { states: waitingStates.join() } })
+  const href = linkTo(route, { query: { states: [...waitingStates, ...snoozedWords].join() } })
   const upcoming = h('a', { href }, 'upcoming tasks')
   const byAge = linkTo(route, { query: { ...route.query, ...firstPage, order: 'newest' } })
   return {

@@ -104,7 +104,10 @@ function groupToWire(group: FailureGroup, given: WireFilter, id: string): Output
     queue: cause?.queue ?? '',
     otherCauses: id !== '' && cause === undefined,
     deadLetterFilter: isExpired || deadCount === 0 ? null : { ...filter, endTime },
-    retryingFilter: retryingCount === 0 ? null : { ...filter, endTime: null, states },
+    retryingFilter:
+      retryingCount === 0
+        ? null
+        : { ...filter, endTime: null, states, retryingKinds: ['RETRYING_KIND_BACKOFF'] },
     expiredFilter: isExpired ? { ...ofCause, endTime, states: ['TASK_STATE_EXPIRED'] } : null,
   }
 }

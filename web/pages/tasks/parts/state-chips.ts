@@ -1,7 +1,7 @@
 // Decides which chips the task list offers for states. Snoozed tasks are RETRYING in the API, but
 // the list shows them under other words, so they get a chip and a count of their own.
 
-import { retryingWords, snoozedWords } from '#proto/fields'
+import { snoozedWords } from '#proto/fields'
 import type { Message } from '#web/messages'
 import { toTaskState } from '#web/text/task-summary'
 
@@ -29,7 +29,7 @@ export function planStateChips(
   given: readonly string[],
 ): { chips: StateChip[]; words: string[] } {
   const snoozed = countSnoozed(counts)
-  const isSplit = snoozed > 0 || retryingWords.some((word) => given.includes(word))
+  const isSplit = snoozed > 0 || snoozedWords.some((word) => given.includes(word))
   const chips = taskStates.flatMap((state): StateChip[] => {
     const found = counts?.byState?.find((each) => each.state === toTaskState(state))
     // If counting stopped at its limit, the count of a missing state is unknown rather than zero.
@@ -38,12 +38,9 @@ export function planStateChips(
     const label = state.toLowerCase()
     if (state !== 'RETRYING' || !isSplit) return [{ value: state, label, count }]
     return [
-      { value: 'BACKOFF', label, count: count && count - snoozed },
+      { value: state, label, count: count && count - snoozed },
       { value: snoozedWords.join(), label: 'snoozed or sleeping', count: count && snoozed },
     ]
   })
-  const words = given.flatMap((word): readonly string[] =>
-    word === 'RETRYING' && isSplit ? retryingWords : [word],
-  )
-  return { chips, words }
+  return { chips, words: given.map((word) => (word === 'BACKOFF' ? 'RETRYING' : word)) }
 }
