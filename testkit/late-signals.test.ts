@@ -54,6 +54,7 @@ test('SIGNAL-4: a late callback repairs its job in every kind of redrive, which 
   assert.equal(await explain(), 'ACCEPTS_LATE_SIGNAL')
   assert.equal(await redrive('redriven'), 'FAILED', 'a redrive alone repeats the timeout')
 
+  assert.match(await send('caller', 'settled'), /^DELIVERED SIGNAL_NOT_PASSED_ON: .*to that id$/)
   for (const id of [...ids, called]) assert.match(await send(id, 'settled', 'first'), stored)
   assert.match(await send('redriven', 'settled', 'first'), stored, 'a retry hears the same')
   assert.match(await send(called, 'settled', 'first'), /redrive its caller caller instead/)

@@ -4,7 +4,8 @@
 import { defined } from '#base/assert'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { limits, type SignalTask } from '#machine'
+import type { TaskFilter } from '#engine/shard/query/task-filter'
+import { findStep, limits, type SignalTask, type TaskRecord } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import {
@@ -29,6 +30,7 @@ import { checkStepName } from './step-service.ts'
 
 /** The search for a waiting child only serves a warning, so it reads few of a large group. */
 const childrenReadMax = 100
+const deadChildrenMax = 20
 
 export const signalMethods: Methods<'TaskService', TaskContext> = {
   async SignalTask(context, request, call) {
@@ -52,7 +54,7 @@ export const signalMethods: Methods<'TaskService', TaskContext> = {
     const { signal, signalledTask, signalNote } = requireAccepted(outcomes[0], key)
     const warnings = warnOfReplacedSignals('task_id', signalledTask)
     if (signalNote === 'NEEDS_REDRIVE')
-      warnings.push(warnOfNeededRedrive(key, await findCallerKey(context, job, call)))
+      warnings.push(...(await checkDeadLetter(context, job, name, call)))
     else if (signalNote === 'EARLY_FOR_PARENT')
       warnings.push(...(await checkChildren(context, job, name, call)))
     else if (signalNote !== undefined) warnings.push(warnOfLateSignal(signalNote))
@@ -63,40 +65,52 @@ export const signalMethods: Methods<'TaskService', TaskContext> = {
   },
 }
 
-async function findCallerKey(
+/** Advises a redrive, unless the signal is for a child, which that redrive would not give it to. */
+async function checkDeadLetter(
   context: TaskContext,
-  { shard, key }: Located,
+  job: Located,
+  name: string,
   call: CallContext,
-): Promise<string | undefined> {
-  try {
-    const { tasks } = await readShard(context, shard, { tasks: [key] }, call)
-    const link = tasks[0]?.extra?.family?.link
-    return link?.stage === 'called' ? link.parentKey : undefined
-  } catch (error) {
-    // The signal is stored, so its sender must not be told that the call has failed.
-    if (error instanceof SchedulerError) return undefined
-    throw error
-  }
+): Promise<Warning[]> {
+  const read = readShard(context, job.shard, { tasks: [job.key] }, call)
+  const [task] = await readForWarning(read)
+  const mayBeForChild = task?.extra?.family !== undefined && findStep(task, name) === undefined
+  const ofChildren = mayBeForChild ? await checkChildren(context, job, name, call) : []
+  if (ofChildren.length > 0) return ofChildren
+  const link = task?.extra?.family?.link
+  return [warnOfNeededRedrive(job.key, link?.stage === 'called' ? link.parentKey : undefined)]
 }
 
-/** Warns if the sender has named a chain, a group or a caller instead of the child that waits. */
+/**
+ * Warns if the sender has named a chain, a group or a caller instead of the child that waits, or
+ * that has failed after its wait timed out.
+ */
 async function checkChildren(
   context: TaskContext,
   { namespace, shard, id, key }: Located,
-  awaitedSignal: string,
+  name: string,
   call: CallContext,
 ): Promise<Warning[]> {
-  const filter = {
-    parentId: id,
-    includesDescendants: true,
-    idPrefix: familyPrefix(id),
-    awaitedSignal,
+  const list = (more: TaskFilter, limit: number): Promise<readonly (TaskRecord | undefined)[]> => {
+    const filter = { parentId: id, includesDescendants: true, idPrefix: familyPrefix(id), ...more }
+    const page = { afterId: '', limit, scanMax: childrenReadMax, stale: false }
+    const query = { kind: 'task', namespace, filter, ...page } as const
+    return readForWarning(context.router.call(shard, 'list', query, deadlineOf(context, call)))
   }
-  const page = { afterId: '', limit: 1, scanMax: childrenReadMax, stale: false }
-  const list = { kind: 'task', namespace, filter, ...page } as const
+  const [waiting] = await list({ awaitedSignal: name }, 1)
+  if (waiting !== undefined) return [warnOfWaitingChild(key, waiting.key, 'waits for')]
+  const dead = (await list({ states: ['FAILED'] }, deadChildrenMax)).find((child) => {
+    const step = child && findStep(child, name)
+    return step?.kind === 'SIGNAL' && step.sender === undefined
+  })
+  return dead ? [warnOfWaitingChild(key, dead.key, 'has failed without')] : []
+}
+
+async function readForWarning(
+  read: Promise<{ readonly tasks: readonly (TaskRecord | undefined)[] }>,
+): Promise<readonly (TaskRecord | undefined)[]> {
   try {
-    const { tasks } = await context.router.call(shard, 'list', list, deadlineOf(context, call))
-    return tasks.map((child) => warnOfWaitingChild(key, child.key))
+    return (await read).tasks
   } catch (error) {
     // The signal is stored, so its sender must not be told that the call has failed.
     if (error instanceof SchedulerError) return []

@@ -62,10 +62,14 @@ export function warnOfNeededRedrive(key: string, callerKey: string | undefined):
   return { code: 'REDRIVE_NEEDED', field: 'task_id', message }
 }
 
-export function warnOfWaitingChild(key: string, childKey: string): Warning {
+export function warnOfWaitingChild(
+  key: string,
+  childKey: string,
+  verb: 'waits for' | 'has failed without',
+): Warning {
   const message =
     `the signal is kept for ${idOf(key)} itself, and does not reach its child ` +
-    `${idOf(childKey)}, which waits for one of this name; send it to that id`
+    `${idOf(childKey)}, which ${verb} one of this name; send it to that id`
   return { code: 'SIGNAL_NOT_PASSED_ON', field: 'task_id', message }
 }
 
