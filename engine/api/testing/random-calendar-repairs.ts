@@ -157,7 +157,7 @@ async function copyRun(world: World): Promise<void> {
   if (nominalMs === undefined) return
   const taskId = runId(nominalMs)
   await fixture.ask('TaskService/CancelTask', { taskId })
-  await fixture.ask('TaskService/RerunTask', { taskId })
+  await fixture.ask('TaskService/RerunTask', { taskId, force: true })
 }
 
 async function restart(world: World): Promise<void> {

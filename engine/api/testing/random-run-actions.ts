@@ -169,7 +169,10 @@ async function bulkDelete(world: World): Promise<void> {
 async function redrive({ prng, model, fixture }: World): Promise<void> {
   const run = pickAny(prng, model.listDeadLetters())
   if (run === undefined) return
-  await fixture.ask('TaskService/RetryTask', { taskId: run.member ?? runId(run.nominalMs) })
+  await fixture.ask('TaskService/RetryTask', {
+    taskId: run.member ?? runId(run.nominalMs),
+    force: true,
+  })
   if (run.member !== undefined) assert.ok(await tryLease(fixture, run.member))
   model.redrive(run)
 }
@@ -185,7 +188,11 @@ async function rerun({ prng, model, fixture }: World): Promise<void> {
   const run = pickAny(prng, model.listDeadLetters())
   if (run === undefined || run.member !== undefined) return
   const taskId = runId(run.nominalMs)
-  await fixture.ask('TaskService/RerunTask', { taskId, retryPolicy: { maxAttempts: 2 } })
+  await fixture.ask('TaskService/RerunTask', {
+    taskId,
+    retryPolicy: { maxAttempts: 2 },
+    force: true,
+  })
   model.redrive(run)
 }
 

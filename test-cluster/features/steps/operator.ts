@@ -96,13 +96,14 @@ export class Operator {
     await Promise.all(chosen.map((task) => this.#sender.sendSome(task, readInput(task).program)))
   }
 
+  /** The programs never undo a step, so their operator may force whatever looks compensated. */
   async redriveQueue(): Promise<void> {
     const before = await this.listTasks()
     const completed = before.filter(({ state }) => state === 'TASK_STATE_COMPLETED')
     const handled = before.filter(
       (task) => isDead(task) && completed.some(({ taskId }) => taskId === task.parent?.taskId),
     )
-    const request = { queueId: 'default', ...this.#drawOverrides() }
+    const request = { queueId: 'default', force: true, ...this.#drawOverrides() }
     await this.#stage.awaitOperation(await this.#stage.call('RedriveDeadLetters', request))
     for (const { taskId, redriveCount } of handled) {
       const { task } = await this.#stage.call('GetTask', { taskId })
@@ -194,7 +195,7 @@ export class Operator {
     }
     if (this.#prng.range(0, 2) === 0) return await this.redriveQueue()
     for (const { taskId } of dead) {
-      const request = { taskId, ...this.#drawOverrides() }
+      const request = { taskId, force: true, ...this.#drawOverrides() }
       await this.#stage.call('RedriveDeadLetter', request).catch(ignoreRefusal)
     }
   }
@@ -237,6 +238,7 @@ export function ignoreRefusal(error: unknown): void {
     'TASK_NOT_FAILED',
     'DEDUPE_KEY_HELD',
     'GROUP_REFUSED',
+    'REPAIR_REFUSED',
   ]
   if (!codes.includes((error as SchedulerError).code)) throw error
 }

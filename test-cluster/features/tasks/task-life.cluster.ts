@@ -178,7 +178,12 @@ test('dead letters are redriven with changes; bulk label, run and delete work', 
     labels: { fixed: 'yes' },
   }
   const options = { maxPerSecond: 1_000 }
-  const redrive = await client.call('RedriveDeadLetters', { filter, overrides, options })
+  const redrive = await client.call('RedriveDeadLetters', {
+    filter,
+    overrides,
+    options,
+    onDifference: 'ON_DIFFERENCE_OVERWRITE',
+  })
   const redriven = await ended(client, redrive.operation?.operationId ?? '')
   assert.equal(redriven.succeededCount, '40')
   await within(30_000, 'all arrive', receiver.waitForCount(40))

@@ -68,7 +68,7 @@ export async function finishLevel14(address: string): Promise<void> {
 async function assertLineagesAreKnown(address: string): Promise<void> {
   for (const taskId of ['settled', 'starts']) {
     const call = `POST ${level14Home}/tasks/${taskId}:rerun`
-    const { warnings } = await ask(address, call, { validateOnly: true })
+    const { warnings } = await ask(address, call, { validateOnly: true, force: true })
     assert.match(JSON.stringify(warnings ?? []), /REPEATS_WORK/, taskId)
   }
 }

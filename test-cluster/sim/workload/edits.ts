@@ -125,7 +125,7 @@ export class Edits implements ExtraWorkload {
       case 'update':
         return ['TaskService/UpdateTask', { task: { taskId: id, ...content }, newIdempotencyKey }]
       case 'redrive':
-        return ['QueueService/RedriveDeadLetter', { taskId: id, overrides }]
+        return ['QueueService/RedriveDeadLetter', { taskId: id, overrides, force: true }]
       case 'bulk redrive': {
         const filter = { labelSelector: `subject=${id}` }
         return ['QueueService/RedriveDeadLetters', { filter, overrides }]

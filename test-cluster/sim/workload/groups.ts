@@ -218,7 +218,7 @@ export class Groups implements ExtraWorkload {
 
   private async redrive({ key }: Member): Promise<void> {
     const scheduleTime = timestamp(Math.ceil(this.sim.api.nowMs))
-    await this.write('RetryTask', { taskId: idOf(key), scheduleTime })
+    await this.write('RetryTask', { taskId: idOf(key), scheduleTime, force: true })
   }
 
   private async cancel(root: Member, members: readonly Member[]): Promise<void> {

@@ -162,7 +162,7 @@ export class TaskWrites {
     const story = book.pick(({ stateSeen }) => stateSeen === 'TASK_STATE_FAILED')
     if (story === undefined) return
     const write = book.begin(story, 'redrive', { ...book.dueNow(story), dueMs: book.api.nowMs })
-    const request = { taskId: story.taskId }
+    const request = { taskId: story.taskId, force: true }
     const told = await book.send(story, write, 'TaskService/RetryTask', request)
     if (told.outcome === 'done') book.api.sim.history.wasDone('retry')
   }
@@ -175,7 +175,7 @@ export class TaskWrites {
     const body = book.newBody(story)
     const write = book.begin(story, 'redrive', { body, dueMs: book.api.nowMs, isNow: true })
     const overrides = { payload: Buffer.from(body), overridePayload: true }
-    const request = { taskId: story.taskId, overrides }
+    const request = { taskId: story.taskId, overrides, force: true }
     await book.send(story, write, 'QueueService/RedriveDeadLetter', request)
   }
 
