@@ -24,6 +24,7 @@ import type {
   RedriveOptions,
   UpdateTaskOptions,
   RetryOptions,
+  ForceOption,
   SubmittedTask,
   TaskCount,
   TaskPage,
@@ -330,6 +331,7 @@ export class SchedulerClient {
     const request = {
       ...this.identifyTask(taskId, options),
       scheduleTime: wireTime(options.at, 'at'),
+      force: options.force === true,
     }
     return taskOf(await this.calls.fetch('RetryTask', 'task', request, options))
   }
@@ -338,8 +340,12 @@ export class SchedulerClient {
    * Runs a finished task again, and returns its copy, which has a new id and idempotency key. A
    * failed run, or a failed member of a group or chain, is restarted instead, and is returned.
    */
-  async rerunTask(taskId: string, options: NamespaceOptions & PolicyChange = {}): Promise<Task> {
-    const request = { ...this.calls.scope(options), ...toWirePolicy(options), taskId }
+  async rerunTask(
+    taskId: string,
+    options: NamespaceOptions & PolicyChange & ForceOption = {},
+  ): Promise<Task> {
+    const force = options.force === true
+    const request = { ...this.calls.scope(options), ...toWirePolicy(options), taskId, force }
     return taskOf(await this.calls.fetch('RerunTask', 'task', request, options))
   }
 
@@ -422,6 +428,7 @@ export class SchedulerClient {
       ...this.identifyTask(taskId, options),
       scheduleTime: wireTime(options.at, 'at'),
       overrides: toWireOverrides(options),
+      force: options.force === true,
     }
     return taskOf(await this.calls.fetch('RedriveDeadLetter', 'task', request, options))
   }

@@ -160,7 +160,7 @@ test('RERUN-4: a success settles its original for good, and only settled work is
   await settle()
   assert.deepEqual([await rerun(failed), takePaid()], ['0, 2 SETTLED', 'a b'])
   const [copy] = (await client.call('ListDeadLetters', {})).deadLetters
-  const named = { taskId: copy?.task?.taskId ?? '', validateOnly: true }
+  const named = { taskId: copy?.task?.taskId ?? '', validateOnly: true, force: true }
   assert.match(
     (await client.call('RerunTask', named)).warnings[0]?.message ?? '',
     /task b has done/,
@@ -355,8 +355,7 @@ test('an original does not repeat the children of a cancelled or deleted copy', 
   await settle()
   await copy.delete()
   assert.equal(await rerun(failed), '0, 1 COPY_PARTLY_DONE')
-  const { warnings } = await client.call('RerunTask', { taskId: first.id, validateOnly: true })
-  assert.match(warnings[0]?.message ?? '', /has started children/)
+  await assert.rejects(client.rerunTask(first.id), /has started children/)
 })
 
 test('a second rerun keeps the order of the originals', async (t) => {
@@ -388,7 +387,7 @@ test('an undeleted copy settles its original, until that gets new content', asyn
   assert.equal(await rerun(failed), '0, 1 SETTLED')
   declined.add('b')
   const overrides = { overridePayload: true, payload: Buffer.from('"b"') }
-  await client.call('RedriveDeadLetter', { taskId: 'a', overrides })
+  await client.call('RedriveDeadLetter', { taskId: 'a', overrides, force: true })
   await settle()
   assert.equal(await rerun(failed), '1')
 })

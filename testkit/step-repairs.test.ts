@@ -66,19 +66,20 @@ for (const method of ['RedriveDeadLetters', 'BulkRerunTasks'] as const) {
     const steps = await client.getTaskSteps('fallback')
     const taskId = steps.find(({ name }) => name === 'card')?.taskId ?? ''
     assert.ok((await client.call('GetDeadLetter', { taskId })).deadLetter?.callerMovedOn)
-    await client.retryTask(taskId)
+    await client.retryTask(taskId, { force: true })
     await client.waitTask(taskId)
     assert.deepEqual(shop.effects, ['card fallback'])
   })
 
-  test(`STEP-12: ${method} warns of jobs that may have compensated, or leaves them out`, async (t) => {
+  test(`STEP-12: ${method} leaves out jobs that may have compensated, unless forced`, async (t) => {
     const { shop, repair } = await startShop(t, 'plain', 'refund', 'nested', 'replace')
     const warned =
       '4, 1 CALLER_MOVED_ON, 1 FAILURE_STAYS, 3 MAY_HAVE_COMPENSATED, 4 CALLER_RUNS_AGAIN'
     // The second round shows that a job is still known to have compensated after it fails again.
-    for (let round = 0; round < 2; round += 1) assert.deepEqual(await repair(method), [warned, ''])
+    for (let round = 0; round < 2; round += 1)
+      assert.deepEqual(await repair(method, { force: true }), [warned, ''])
     shop.isDown = false
-    assert.deepEqual(await repair(method, { skipCompensated: true }), [
+    assert.deepEqual(await repair(method), [
       '1, 1 CALLER_RUNS_AGAIN, 3 CALLER_MOVED_ON, 4 COMPENSATED',
       'card plain, ship',
     ])
@@ -87,7 +88,7 @@ for (const method of ['RedriveDeadLetters', 'BulkRerunTasks'] as const) {
 
 test('the client passes skipCompensated on to a redrive and to a rerun', async (t) => {
   const { client, clock } = await startShop(t, 'refund')
-  const options = { dryRun: true, skipCompensated: true }
+  const options = { dryRun: true, force: true, skipCompensated: true }
   const redrive = await client.queues.redriveAll({}, options)
   const rerun = await client.operations.rerunTasks({}, options)
   await clock.advance('1m')

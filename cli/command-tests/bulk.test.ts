@@ -88,9 +88,10 @@ test('dead letters are redriven or deleted by ids, by a filter, or all of them',
 const succeededLate = {
   task: task('a', { attemptCount: 1, deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE' }),
   lateSuccessTime: { seconds: 1 },
+  hazard: { code: 'SUCCEEDED_LATE', message: 'task a did succeed' },
 }
 
-test('a dead letter that succeeded is marked, and runs again only with a warning', async () => {
+test('a dead letter that succeeded is marked, and runs again only with --force', async () => {
   node.answers = {
     ListDeadLetters: { deadLetters: [succeededLate] },
     GetDeadLetter: { deadLetter: succeededLate },
@@ -102,10 +103,13 @@ test('a dead letter that succeeded is marked, and runs again only with a warning
   assert.match(shown.stdout, /^late success: .*would repeat the work$/m)
   assert.match(shown.stdout, /^attempts: +1 \(at most once\)$/m)
   for (const words of ['dlq redrive a', 'task retry a']) {
-    const { code, stdout, stderr } = await run(words.split(' '))
+    assert.equal((await run(words.split(' '))).code, exitCodes.conflict)
+    const { code, stdout, stderr } = await run([...words.split(' '), '--force'])
+    assert.partialDeepStrictEqual(node.calls.at(-1)?.request, { force: true })
     assert.deepEqual([code, stdout], [exitCodes.ok, 'task/a requeued\n'])
-    assert.match(stderr, /^warning: task\/a did succeed/)
+    assert.match(stderr, /^warning: task\/a is forced/)
   }
+  assert.match((await run(['dlq', 'redrive', 'a', '--dry-run'])).stderr, /task a did succeed/)
   node.answers = { ...node.answers, GetDeadLetter: { deadLetter: { task: task('a') } } }
   assert.equal((await run(['dlq', 'redrive', 'a'])).stderr, '')
 })
@@ -124,7 +128,10 @@ test('a bulk redrive says what it leaves out, and why', async () => {
     /redrives 1 dead letter\n.* 2 that succeeded late.*\n.* 1 that failed because/,
   )
   node.answers = { ...node.answers, ListDeadLetters: { deadLetters, nextPageToken: 'more' } }
-  assert.match((await run(['dlq', 'redrive', '--all'])).stderr, /out any that succeeded late/)
+  assert.match(
+    (await run(['dlq', 'redrive', '--all'])).stderr,
+    /out any whose work is or may be done/,
+  )
 })
 
 test('--skip-compensated reaches the node with a filter, and is refused with ids', async () => {
@@ -135,7 +142,10 @@ test('--skip-compensated reaches the node with a filter, and is refused with ids
     BulkRerunTasks: { operation },
     GetShardMap: { featureLevel: 16 },
   }
-  assert.match((await run(['dlq', 'redrive', '--all'])).stderr, /warning: 1 that took steps/)
+  assert.match(
+    (await run(['dlq', 'redrive', '--all'])).stderr,
+    /out 1 that may have compensated.*\(a\)/,
+  )
   for (const words of ['dlq redrive', 'task rerun']) {
     const line = [...words.split(' '), '--skip-compensated']
     assert.equal((await run([...line, '--queue', 'mail'])).code, exitCodes.ok)

@@ -10,10 +10,12 @@ import { parsePolicyChange, policyOptions } from '../options/policy-options.ts'
 import { parseDestination } from '../options/table-options.ts'
 import { failureFilterOptions, parseTaskFilter } from '../options/task-filter.ts'
 import {
-  compensationOptions,
+  assertAlike,
+  checkDeadLetter,
+  findDeadLetter,
   findLeftOut,
   refuseSkipWithIds,
-  warnIfSucceeded,
+  repairOptions,
 } from './redrive-notes.ts'
 
 const { '--queue <queues>': _, ...otherFilters } = failureFilterOptions
@@ -28,10 +30,10 @@ const redriveOptions = {
   ...flags.overrides,
   '--message <destination>': 'override the broker destination, as in "task create"',
   '--host <host>': 'override the host of the webhook URL; path and query stay',
-  '--overwrite': 'allow one --url or --host for dead letters of different endpoints',
+  '--overwrite': 'allow one URL, host, destination or payload for dead letters that differ in it',
   '--to-queue <queue>': 'override the queue',
   ...flags.newKey,
-  ...compensationOptions,
+  ...repairOptions,
   ...policyOptions,
   ...flags.due,
   ...flags.etag,
@@ -65,9 +67,12 @@ export const deadLetterCommands = [
       'dlq redrive order-1 --data @fixed.json --new-key',
       'dlq redrive --queue mail --rate 50 --dry-run',
     ],
-    notes: '--at, --in and --etag apply only with ids.',
+    notes:
+      '--at, --in and --etag apply only with ids. A dead letter whose redrive is known to do harm ' +
+      'is refused if you give its id, and left out by a filter.',
     async run(session, options, ids) {
       const { call, write, done, namespace } = session
+      const force = options.force === true
       const isBulk = isByFilter(ids, options, selection)
       const overrides = await parseRedriveOverrides(options)
       if (isBulk) {
@@ -75,13 +80,14 @@ export const deadLetterCommands = [
           `ON_DIFFERENCE_${options.overwrite ? 'OVERWRITE' : 'UNSPECIFIED'}` as const
         const selected = await prepareBulk(session, options, 'redrives')
         const skipCompensated = options.skipCompensated === true
-        const request = { ...selected, overrides, onDifference, skipCompensated }
+        const request = { ...selected, overrides, onDifference, force, skipCompensated }
         return await followOperation(session, await call('RedriveDeadLetters', request), options)
       }
       refuseSkipWithIds(options)
       const change = {
         etag: options.etag ?? '',
         overrides,
+        force,
         scheduleTime: parseDueTimestamp(options),
       }
       // The server warns of this only once the task is on its way.
@@ -91,8 +97,8 @@ export const deadLetterCommands = [
             'repeat, unless you add --new-key',
         )
       }
+      await checkNamed(session, options, ids)
       for (const taskId of ids) {
-        await warnIfSucceeded(session, taskId, options.newKey)
         if (options.dryRun) {
           const { deadLetter } = await call('GetDeadLetter', { namespace, taskId })
           const summary = `task/${taskId} would be requeued (dry run)`
@@ -119,6 +125,23 @@ export const deadLetterCommands = [
   }),
 ]
 
+/** Checks all the named dead letters first, so that a refusal leaves none of them redriven. */
+async function checkNamed(
+  session: Session,
+  options: Options<typeof redriveOptions>,
+  ids: readonly string[],
+): Promise<void> {
+  const view = options.data !== undefined && ids.length > 1 ? 'VIEW_FULL' : 'VIEW_BASIC'
+  const letters = []
+  for (const taskId of ids) {
+    const letter = await findDeadLetter(session, taskId, view)
+    if (letter === undefined) continue
+    await checkDeadLetter(session, letter, options)
+    letters.push(letter)
+  }
+  if (!options.overwrite) assertAlike(letters, options)
+}
+
 async function parseDeadLetterFilter({ queue = '', ...others }: Options<typeof filters>) {
   return { queueId: queue, filter: await parseTaskFilter(others) }
 }
@@ -142,7 +165,7 @@ async function parseRedriveOverrides(options: Options<typeof redriveOptions>) {
 /** Prints the number of matches and returns the request. */
 async function prepareBulk(
   session: Session,
-  options: Options<typeof selectOptions & typeof flags.newKey & typeof compensationOptions>,
+  options: Options<typeof selectOptions & typeof flags.newKey & typeof repairOptions>,
   verb: string,
 ) {
   const { queueId, filter } = await parseDeadLetterFilter(options)

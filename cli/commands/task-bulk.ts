@@ -24,7 +24,7 @@ import {
   taskFilterOptions,
   taskStates,
 } from '../options/task-filter.ts'
-import { compensationOptions, refuseSkipWithIds } from './redrive-notes.ts'
+import { refuseSkipWithIds, repairOptions } from './redrive-notes.ts'
 import { noteInFlight } from './task.ts'
 
 const selection = { noun: 'task', filters: taskFilterOptions }
@@ -160,7 +160,7 @@ export const taskBulkCommands = [
   command({
     usage: 'rerun [ids...]',
     summary: 'run finished tasks again, as copies with new ids',
-    options: { ...selectOptions, ...policyOptions, ...compensationOptions },
+    options: { ...selectOptions, ...policyOptions, ...repairOptions },
     examples: [
       'task rerun --payload-field customer=acme --attempt-timeout 2m --dry-run',
       'task rerun order-1',
@@ -175,8 +175,8 @@ export const taskBulkCommands = [
         return await rerunByIds(session, options, ids)
       }
       const filter = await parseTaskFilter(options)
-      const skipCompensated = options.skipCompensated === true
-      const bulk = { namespace, filter, skipCompensated, options: parseBulkOptions(options) }
+      const { force = false, skipCompensated = false } = options
+      const bulk = { namespace, filter, force, skipCompensated, options: parseBulkOptions(options) }
       const started = await call('BulkRerunTasks', { ...bulk, ...parsePolicyChange(options) })
       await followOperation(session, started, options)
       const label = `schedd/rerun=${started.operation?.operationId}`
@@ -186,17 +186,22 @@ export const taskBulkCommands = [
 ]
 
 async function rerunByIds(
-  { write, done, out, namespace }: Session,
-  options: Options<typeof bulkOptions & typeof policyOptions>,
+  { call, write, done, out, namespace }: Session,
+  options: Options<typeof bulkOptions & typeof policyOptions & typeof repairOptions>,
   ids: readonly string[],
 ): Promise<void> {
   const validateOnly = options.dryRun === true
   if ((options.max ?? options.rate) !== undefined) {
     out.note('warning: --max and --rate apply only to filters')
   }
-  const request = { namespace, validateOnly, ...parsePolicyChange(options) }
+  const force = options.force === true
+  const request = { namespace, validateOnly, force, ...parsePolicyChange(options) }
   // An id that is given twice must not get two copies.
-  for (const taskId of new Set(ids)) {
+  const distinct = new Set(ids)
+  // After a refusal halfway, the same command with --force would copy the first tasks again.
+  for (const taskId of distinct.size > 1 && !validateOnly && !force ? distinct : [])
+    await call('RerunTask', { ...request, taskId, validateOnly: true })
+  for (const taskId of distinct) {
     const { task } = await write('RerunTask', { ...request, taskId })
     const copied = validateOnly ? 'copied' : `copied to task/${task?.taskId}`
     const outcome = task?.taskId === taskId ? 'redriven in its place' : copied

@@ -18,7 +18,7 @@ import {
 } from '../options/task-options.ts'
 import { parseOptionalDuration, msToSpan } from '../input/times.ts'
 import { readInputText, readPayload } from '../input/values.ts'
-import { warnIfSucceeded } from './redrive-notes.ts'
+import { checkDeadLetter, findDeadLetter, forceOption } from './redrive-notes.ts'
 
 const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validate }
 
@@ -139,13 +139,15 @@ export const taskCommands = [
   command({
     usage: 'retry <id>',
     summary: 'run a FAILED task again, now or at a given time',
-    options: { ...flags.due, ...flags.etag, ...flags.requestId },
+    options: { ...flags.due, ...flags.etag, ...flags.requestId, ...forceOption },
     examples: ['task retry order-1 --in 10m'],
     async run(session, { etag = '', ...options }, taskId) {
       const { write, done, namespace } = session
       const scheduleTime = parseDueTimestamp(options)
-      await warnIfSucceeded(session, taskId)
-      const { task } = await write('RetryTask', { namespace, taskId, etag, scheduleTime })
+      const force = options.force === true
+      const letter = await findDeadLetter(session, taskId)
+      if (letter !== undefined) await checkDeadLetter(session, letter, options)
+      const { task } = await write('RetryTask', { namespace, taskId, etag, scheduleTime, force })
       await done(taskKind, task, `task/${taskId} requeued`)
     },
   }),

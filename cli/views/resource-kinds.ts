@@ -302,8 +302,10 @@ function formatOperationState({ state, stopping, dryRun }: Json): string {
   return dryRun === true ? `${name} (dry run)` : name
 }
 
-export function formatNote({ count, message, exampleId }: OperationNote): string {
-  return `${text(count)} ${text(message)} (for example ${text(exampleId)})`
+export function formatNote({ count, message, exampleId, taskIds = [] }: OperationNote): string {
+  const ids = taskIds.length > 0 ? taskIds.join(', ') : text(exampleId)
+  const isWhole = taskIds.length === Number(count)
+  return `${text(count)} ${text(message)} (${isWhole ? '' : 'for example '}${ids})`
 }
 
 export const operationKind: MessageKind = {

@@ -385,12 +385,21 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
     {
       header: 'ERROR',
       // Add the job, and the name of a group's child, because the id is often only a hash.
-      cell: ({ task, lateSuccessTime, supersededBy, settled, callerMovedOn, mayHaveCompensated }) =>
+      cell: ({
+        task,
+        lateSuccessTime,
+        supersededBy,
+        settled,
+        callerMovedOn,
+        mayHaveCompensated,
+        hazard,
+      }) =>
         [
           lateSuccessTime && 'SUCCEEDED LATE',
           supersededBy && (settled ? 'SETTLED' : 'SUPERSEDED'),
           callerMovedOn && 'CALLER MOVED ON',
           mayHaveCompensated && 'MAY HAVE COMPENSATED',
+          hazard?.code === 'OUTCOME_FORGOTTEN' && 'MAY HAVE SUCCEEDED',
           text(task?.target?.worker?.handler),
           text(task?.parent?.name),
           formatAttemptError(task?.lastError ?? {}),
@@ -417,6 +426,7 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
     [letter.settled ? 'settled by' : 'superseded by', text(letter.supersededBy)],
     ['caller', letter.callerMovedOn ? 'has moved on, and will not get the result' : ''],
     ['compensation', letter.mayHaveCompensated ? 'possible; --new-key starts the job afresh' : ''],
+    ['redrive', text(letter.hazard?.message)],
     ...(letter.copies ?? []).map(({ taskId, state }): [string, string] => [
       'copy',
       `${text(taskId)} ${enumName('TASK_STATE_', state)}`,

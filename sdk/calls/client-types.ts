@@ -139,7 +139,15 @@ export interface PreviewOptions extends NamespaceOptions {
   readonly until?: TimeInput
 }
 
-export interface RetryOptions extends ChangeOptions {
+export interface ForceOption {
+  /**
+   * Runs the task again even if that is known to be harmful, which is otherwise refused with
+   * REPAIR_REFUSED. Its work may be done already, or its job may have compensated. Defaults to false.
+   */
+  readonly force?: boolean
+}
+
+export interface RetryOptions extends ChangeOptions, ForceOption {
   /** The time at which the task runs again. Defaults to now. */
   readonly at?: TimeInput
 }
@@ -246,11 +254,13 @@ export interface SchedulerEvent {
   readonly task: Task | undefined
 }
 
-/** The options of a bulk redrive or rerun that concern jobs with steps. */
+/** The options of a bulk redrive or rerun, which leaves out the tasks that it would harm. */
 export interface RepairOptions {
   /**
-   * Leaves out the jobs that took steps after a failure. Those steps may have undone earlier ones,
-   * which a redrive does not repeat. Defaults to false.
+   * Includes the jobs that may have compensated, and the tasks whose unknown outcome receivers have
+   * forgotten. A task whose work is done can be forced only by its id. Defaults to false.
    */
+  readonly force?: boolean
+  /** Keeps `force` from including the jobs that may have compensated. Defaults to false. */
   readonly skipCompensated?: boolean
 }

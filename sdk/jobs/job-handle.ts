@@ -11,6 +11,7 @@ import { JobFailed } from './job-failed.ts'
 import { type JobStyle, toUpperCaseChoice } from './job-style.ts'
 import { serializeResult, violationsText } from './json-values.ts'
 import { readResult } from './payloads.ts'
+import type { ForceOption } from '../calls/client-types.ts'
 import { runAgain } from './run-again.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
@@ -176,13 +177,13 @@ export class JobHandle<Result = unknown> {
   }
 
   /** Restarts a failed job under the same id, with a fresh set of retries. */
-  async retry(): Promise<void> {
+  async retry({ force = false }: ForceOption = {}): Promise<void> {
     const client = this.#owner.client()
     if (this.#checkJob(await client.getTask(this.id)).state === 'COMPLETED') {
       const message = `the job ${this.id} has completed: call runAgain() to repeat it as a new job`
       throw new SchedulerError('TASK_NOT_FAILED', message, { tryAgain: 'no' })
     }
-    await client.retryTask(this.id)
+    await client.retryTask(this.id, { force })
   }
 
   /**
@@ -192,7 +193,7 @@ export class JobHandle<Result = unknown> {
    * A failed member of a group or chain is restarted under its own id instead, so that the others
    * go on. If a job failed because of its members, only the failed ones are restarted.
    */
-  async runAgain(): Promise<JobHandle<Result>> {
+  async runAgain({ force = false }: ForceOption = {}): Promise<JobHandle<Result>> {
     const client = this.#owner.client()
     const task = this.#checkJob(await client.getTask(this.id))
     const { state } = task
@@ -200,7 +201,7 @@ export class JobHandle<Result = unknown> {
       const message = `the job ${this.id} is still ${state}: only a finished job can run again`
       throw new SchedulerError('TASK_NOT_ENDED', message, { tryAgain: 'no' })
     }
-    return new JobHandle(this.#owner, await runAgain(client, task))
+    return new JobHandle(this.#owner, await runAgain(client, task, force))
   }
 
   /**

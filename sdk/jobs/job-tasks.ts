@@ -220,6 +220,7 @@ async function changeTasks(
     // A redrive refuses a filter with states.
     filter: taskFilterToWire(name === 'retry' ? plain : { ...plain, states }),
     options: toWireBulkOptions(options, name === 'retry' ? repairFields : {}),
+    ...(options.force && { force: true }),
     ...(options.skipCompensated && { skipCompensated: true }),
   }
   const call = withoutUnset<{ signal?: AbortSignal }>({ signal: options.signal })

@@ -5,20 +5,28 @@ import type { SchedulerClient } from '../client.ts'
 import type { Task } from '../generated/types.ts'
 
 /** Runs a finished task again, and returns the id of the task that will have the new result. */
-export async function runAgain(client: SchedulerClient, task: Task): Promise<string> {
+export async function runAgain(
+  client: SchedulerClient,
+  task: Task,
+  force: boolean,
+): Promise<string> {
   if (task.state !== 'FAILED') assertHasNotWaited(task)
   try {
-    return await rerun(client, task)
+    return await rerun(client, task, force)
   } catch (error) {
     const { code } = error as SchedulerError
     if (code !== 'TASK_NOT_REPEATABLE' || task.endReason !== 'DEPENDENCY_FAILED') throw error
-    await rerunUnsuccessfulMembers(client, task)
+    await rerunUnsuccessfulMembers(client, task, force)
     return task.taskId
   }
 }
 
-async function rerun(client: SchedulerClient, { namespace, taskId }: Task): Promise<string> {
-  const { task } = await client.call('RerunTask', { namespace, taskId, asNewTask: true })
+async function rerun(
+  client: SchedulerClient,
+  { namespace, taskId }: Task,
+  force: boolean,
+): Promise<string> {
+  const { task } = await client.call('RerunTask', { namespace, taskId, asNewTask: true, force })
   return answered(task, 'RerunTask').taskId
 }
 
@@ -26,7 +34,11 @@ async function rerun(client: SchedulerClient, { namespace, taskId }: Task): Prom
  * Runs the descendants again because of which a task has failed. It does so one by one, since a
  * bulk operation may have to wait behind others for hours.
  */
-async function rerunUnsuccessfulMembers(client: SchedulerClient, parent: Task): Promise<void> {
+async function rerunUnsuccessfulMembers(
+  client: SchedulerClient,
+  parent: Task,
+  force: boolean,
+): Promise<void> {
   const states = ['FAILED', 'CANCELLED', 'EXPIRED'] as const
   const members: Task[] = []
   for await (const member of client.tasks({
@@ -40,15 +52,20 @@ async function rerunUnsuccessfulMembers(client: SchedulerClient, parent: Task): 
   if (failed.length === 0) assertHasNotWaited(parent)
   // A member ended after those that it waited for, and would run without them if it went first.
   failed.sort((a, b) => Number(a.endTime) - Number(b.endTime))
-  for (const member of failed) {
-    if (await isUndone(client, member)) await client.retryTask(member.taskId)
+  const undone: Task[] = []
+  for (const member of failed) if (await isUndone(client, member)) undone.push(member)
+  // All are checked first, so that a refusal changes nothing.
+  for (const { taskId } of force ? [] : undone) {
+    const { hazard } = await client.getDeadLetter(taskId)
+    if (hazard) throw new SchedulerError('REPAIR_REFUSED', hazard.message, { tryAgain: 'no' })
   }
+  for (const { taskId } of undone) await client.retryTask(taskId, { force })
   if ((await client.getTask(parent.taskId)).redriveCount > parent.redriveCount) return
   // Programs rely on a job's handler getting all of its children done when it runs again. A group
   // has never promised that, and its member may have been cancelled because a customer has left.
   for (const member of parent.awaited === undefined ? members : []) {
     const isPlain = member.state !== 'FAILED' && !member.awaited && !member.started
-    if (isPlain && (await isUndone(client, member))) await rerun(client, member)
+    if (isPlain && (await isUndone(client, member))) await rerun(client, member, force)
   }
   const why =
     'members that were cancelled or have expired can run only as copies, outside its group'

@@ -133,4 +133,4 @@ export function checkBulkOptions(options: BulkScheduleOptions, own: OwnOptions):
   shape<BulkScheduleOptions>({ ...optionFields, ...own })(options, 'options')
 }
 
-export const repairFields: OwnOptions = { skipCompensated: flag }
+export const repairFields: OwnOptions = { force: flag, skipCompensated: flag }

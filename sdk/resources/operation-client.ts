@@ -32,7 +32,8 @@ export class OperationClient {
     options: BulkScheduleOptions & PolicyChange & RepairOptions = {},
   ): Promise<ReturnedBegunOperation> {
     const selected = buildPolicyRequest(this.calls, filter, options, repairFields)
-    const request = { ...selected, skipCompensated: options.skipCompensated ?? false }
+    const { force = false, skipCompensated = false } = options
+    const request = { ...selected, force, skipCompensated }
     return operationOf(await this.calls.fetch('BulkRerunTasks', 'operation', request, options))
   }
 

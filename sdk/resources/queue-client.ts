@@ -188,7 +188,7 @@ export class QueueClient {
     return keyOf(await this.calls.fetch('ResumeKey', 'key', request, options))
   }
 
-  /** Starts an operation that redrives all matching dead letters. */
+  /** Starts an operation that redrives the matching dead letters. Its `notes` list those left out. */
   async redriveAll(
     filter: DeadLetterFilter,
     options: BulkOptions & PolicyChange & RepairOptions = {},
@@ -197,8 +197,8 @@ export class QueueClient {
       ...policyFields,
       ...repairFields,
     })
-    const { skipCompensated = false } = options
-    const request = { ...selected, overrides: toWirePolicy(options), skipCompensated }
+    const { force = false, skipCompensated = false } = options
+    const request = { ...selected, overrides: toWirePolicy(options), force, skipCompensated }
     return operationOf(await this.calls.fetch('RedriveDeadLetters', 'operation', request, options))
   }
 

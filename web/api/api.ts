@@ -17,6 +17,8 @@ export class ApiError extends Error {
   /** The gRPC status name, such as `NOT_FOUND`. */
   readonly status: string
   readonly violations: readonly Violation[]
+  /** The server's own error code, such as `TASK_NOT_FOUND`. */
+  reason: string | undefined
 
   constructor(status: string, message: string, violations: readonly Violation[] = []) {
     super(message)
@@ -122,7 +124,9 @@ async function send(at: string, init: RequestInit): Promise<object> {
     field,
     description: plainMessage(description),
   }))
-  throw new ApiError(status, plainMessage(message + unmentioned.join('')), plain)
+  const error = new ApiError(status, plainMessage(message + unmentioned.join('')), plain)
+  error.reason = body.error?.details?.find((each) => each.reason)?.reason
+  throw error
 }
 
 interface Body {
@@ -133,7 +137,10 @@ interface Body {
 interface ErrorBody {
   readonly status?: string
   readonly message?: string
-  readonly details?: readonly { readonly fieldViolations?: readonly Violation[] }[]
+  readonly details?: readonly {
+    readonly fieldViolations?: readonly Violation[]
+    readonly reason?: string
+  }[]
 }
 
 /** Returns the message to show to the user when an action has failed. */

@@ -22,7 +22,7 @@ func (d DeadLetters) Get(ctx context.Context, taskID string) (*DeadLetter, error
 }
 
 // Redrive runs a dead letter again, under its id and with fresh retry limits. It takes [WithEtag],
-// [WithPolicy] and [NewIdempotencyKey].
+// [WithPolicy] and [NewIdempotencyKey]. If it is known to be harmful, it needs [Force].
 func (d DeadLetters) Redrive(ctx context.Context, taskID string, options ...Option) (*Task, error) {
 	r := d.client.newRequest(http.MethodPost, "deadLetters", nil, options...).on(taskID, ":redrive")
 	// The request has these two options among its overrides.

@@ -34,8 +34,10 @@ type BulkOptions struct {
 	MaxPerSecond float64
 	// RequestID makes it safe to start the operation again, as [WithRequestID] does.
 	RequestID string `api:"requestId"`
-	// SkipCompensated makes a redrive or a rerun leave out the jobs that took steps after a failure.
-	// Other operations refuse it.
+	// Force makes a redrive or a rerun include the jobs that may have compensated, and the tasks whose
+	// unknown outcome receivers have forgotten. Other operations refuse it.
+	Force bool `api:"-"`
+	// SkipCompensated keeps Force from including the jobs that may have compensated.
 	SkipCompensated bool `api:"-"`
 }
 
@@ -93,6 +95,9 @@ func (o Operations) start(ctx context.Context, path string, filter TaskFilter, f
 	delete(r.fields, "requestId")
 	options.RequestID = r.requestID
 	r.fields["filter"], r.fields["options"] = &filter, options
+	if options.Force {
+		r.fields["force"] = true
+	}
 	if options.SkipCompensated {
 		r.fields["skipCompensated"] = true
 	}

@@ -36,7 +36,8 @@ func Until(end time.Time) Option { return Option{"until", end} }
 // CatchUp makes a resume apply the schedule's catch-up policy to the occurrences of the pause.
 func CatchUp() Option { return Option{"catchUp", true} }
 
-// Force deletes a task that has not ended, by cancelling it first.
+// Force deletes a task that has not ended, by cancelling it first. It also lets a redrive or a rerun
+// go ahead that would fail with [ErrRepairRefused].
 func Force() Option { return Option{"force", true} }
 
 // AllowMissing makes a deletion succeed even if the resource does not exist.

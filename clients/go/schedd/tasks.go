@@ -102,6 +102,7 @@ func (t Tasks) Cancel(ctx context.Context, id string, options ...Option) (*Task,
 
 // Rerun runs a finished task again, and returns its copy, which has a new id and idempotency key.
 // A failed run, or a failed member of a group or chain, is restarted, and is itself returned.
+// If that is known to be harmful, it needs [Force].
 func (t Tasks) Rerun(ctx context.Context, id string, options ...Option) (*Task, error) {
 	return t.postAction(ctx, id, ":rerun", nil, options)
 }

@@ -7,11 +7,12 @@ export type OperationNotes = OperationMessage['notes']
 
 /** Clients show the text after the count, as in "3 left out, because …". */
 const texts = {
-  SETTLED: 'left out, because a rerun has done the work',
+  SETTLED: 'left out, because a rerun has done the work; to repeat it, give the id and --force',
   COPY_UNFINISHED: 'left out, because a rerun is still doing the work',
   COPY_PARTLY_DONE: "left out, because a copy's children may have done the work; check them",
   NEWER_COPY: 'left out, because only the newest copy of a task runs again',
-  SUCCEEDED_LATE: 'left out, because an attempt did succeed, although too late to count',
+  SUCCEEDED_LATE:
+    'left out, because an attempt did succeed, although too late to count; to repeat the work, give the id and --force',
   DEPENDENCY_FAILED: 'left out, because a task that failed for others resumes when those run again',
   CALLBACK: 'left out, because a task that runs again sends its own callbacks',
   STARTER_COPIED: 'left out, because the copy of a parent starts its own children',
@@ -19,10 +20,17 @@ const texts = {
     'left out, because a copy would repeat a handler, steps or children that have succeeded',
   CALLER_MOVED_ON: 'left out, because the calling job has moved on and will not get the result',
   CALLER_RUNS_AGAIN: 'left out, because the calling job runs again and makes its own calls',
-  COMPENSATED: 'left out, because a job that took steps after a failure may have compensated',
+  COMPENSATED:
+    'left out, because a job that took steps after a failure may have compensated; check each ' +
+    'with "task steps", and redrive it with --new-key to start afresh, or with --force to go on',
+  OUTCOME_FORGOTTEN:
+    'left out, because an attempt with an unknown outcome may have done the work, and receivers ' +
+    'drop a repeat for only ten days; --force includes these',
   MAY_HAVE_COMPENSATED:
-    'took steps after a failure and may have compensated, which a redrive does not undo; ' +
-    '"dlq redrive --new-key" starts a job afresh, and --skip-compensated leaves these out',
+    'included because of force; they took steps after a failure, and may have compensated',
+  DIFFERS:
+    'left out, because the overrides would replace another target or payload than in the tasks ' +
+    'that were compared at the start',
   FAILURE_STAYS: 'threw another error after catching a failed step, which is therefore not retried',
   SIGNALS_DROPPED: 'start afresh without the signals that they had got; send those again',
   REDRIVEN:
@@ -36,7 +44,8 @@ const texts = {
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
   STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',
   HAS_CHILDREN: 'with children, which are cancelled too if unfinished, whatever the filter says',
-  SNOOZED: 'snoozed, sleeping or waiting for a call; --state backoff selects only failed retries',
+  SNOOZED:
+    'snoozed, sleeping or waiting, and not failed; the retrying kind BACKOFF leaves these out',
   REFUSED: 'cannot run again',
   NOT_SETTLED: 'kept, because no rerun has done the work',
   FAILED_COPY: 'deleted although a rerun has failed too; --settled (only_settled) keeps such work',
@@ -46,6 +55,16 @@ const texts = {
 
 export type NoteCode = keyof typeof texts
 
+/** Somebody has to decide about each of these tasks, so their notes list the first ids. */
+const listedCodes: ReadonlySet<NoteCode> = new Set([
+  'SUCCEEDED_LATE',
+  'SETTLED',
+  'COMPENSATED',
+  'OUTCOME_FORGOTTEN',
+  'DIFFERS',
+])
+const listedIdsMax = 20
+
 /** Adds `count` resources, of which `key` is one, to a page's notes. */
 export function addNote(
   tally: { notes?: OperationNotes | undefined },
@@ -53,7 +72,9 @@ export function addNote(
   key: string,
   count: number = 1,
 ): void {
-  const note = { code, count: String(count), message: texts[code], exampleId: idOf(key), taskIds: [] }
+  const exampleId = idOf(key)
+  const taskIds = listedCodes.has(code) ? [exampleId] : []
+  const note = { code, count: String(count), message: texts[code], exampleId, taskIds }
   if (count > 0) tally.notes = mergeNotes(tally.notes, [note])
 }
 
@@ -65,7 +86,9 @@ export function mergeNotes(
   for (const note of later) {
     const known = byCode.get(note.code)
     const count = String(Number(known?.count ?? 0) + Number(note.count))
-    byCode.set(note.code, { ...(known ?? note), count })
+    // The notes of a page that the last release has begun have no ids.
+    const taskIds = [known, note].flatMap((one) => one?.taskIds ?? []).slice(0, listedIdsMax)
+    byCode.set(note.code, { ...(known ?? note), count, taskIds })
   }
   return [...byCode.values()]
 }

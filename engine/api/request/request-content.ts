@@ -21,7 +21,10 @@ const newerFields: ReadonlyMap<string, readonly string[]> = new Map([
 ])
 
 export function hashRequest(request: object): number {
-  return hashContent(dropUnsetNewerFields('request', request))
+  // Deletes have always had `force`, while redrives and reruns have got it later.
+  const { force, ...unforced } = request as { readonly force?: boolean }
+  const keepsForce = force === true || 'allowMissing' in request
+  return hashContent(dropUnsetNewerFields('request', keepsForce ? request : unforced))
 }
 
 function dropUnsetNewerFields(holder: string, value: unknown): unknown {

@@ -5,39 +5,26 @@ import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { attemptToWire } from '#engine/shard/task-output'
-import {
-  type Command,
-  compareAge,
-  findUncountedSuccess,
-  idOf,
-  isKnownDone,
-  stateAt,
-} from '#machine'
+import { compareAge, findUncountedSuccess, idOf, isKnownDone, stateAt } from '#machine'
 import { namePatterns } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging, fingerprint } from '../request/paging.ts'
-import { buildCommandGuards, isRefused, isStale, onEveryShard } from '../request/shard-calls.ts'
+import { isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import { merge, readToken, toShardCursor, writeToken } from './reads/dead-letter-order.ts'
 import { parseTaskFilter } from './reads/filter-input.ts'
 import { resolveFilter } from './reads/filter-resolution.ts'
+import { redriveById } from './calls/redrive-call.ts'
 import {
-  buildChangeReply,
   type FoundTask,
   foundToWire,
-  locateTask,
   notFound,
   readTask,
   type TaskContext,
-  updateTriesMax,
-  writeTask,
 } from './calls/task-calls.ts'
-import { warnOfDroppedSignals } from './calls/signal-warnings.ts'
 import { RelatedTasks } from './reads/related-tasks.ts'
+import { findHazard } from './reads/repair-hazards.ts'
 import { hasCallerMovedOn, mayHaveCompensated } from './reads/step-repairs.ts'
-import { parseDueTime, readRequestTime } from './input/task-input.ts'
-import { listContentWarnings } from './input/content-warnings.ts'
-import { admitOverrides, assertOverridesFit, withOverrides } from './input/task-overrides.ts'
 
 /** The maximum number of records that each shard scans for one page. */
 const scanPerShardMax = 5_000
@@ -72,13 +59,14 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     )
     const { page, next } = merge(answers, pageSize)
     const full = request.view === 'VIEW_FULL'
+    const nowMs = context.clock.wallMs()
     const related = await onEveryShard(context, call, (shard) => {
       const tasks = page.filter(({ position }) => position.shard === shard).map(({ task }) => task)
       return RelatedTasks.forCall(context, { namespace, shard, stale }, call).load(tasks)
     })
     return {
       deadLetters: page.map(({ position: { shard }, ...found }) =>
-        toWire({ ...found, shard }, related[shard - 1] as RelatedTasks, full),
+        toWire({ ...found, shard }, related[shard - 1] as RelatedTasks, { full, nowMs }),
       ),
       nextPageToken: next === undefined ? '' : writeToken(next, name, context.shardCount()),
     }
@@ -89,43 +77,18 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     if (read.task.state !== 'FAILED') throw notFound(`${read.key} among the dead letters`)
     const scope = { ...read, stale: isStale(request) }
     const related = await RelatedTasks.forCall(context, scope, call).load([read.task])
-    return { deadLetter: toWire(read, related, request.view !== 'VIEW_BASIC') }
+    const full = request.view !== 'VIEW_BASIC'
+    return { deadLetter: toWire(read, related, { full, nowMs: context.clock.wallMs() }) }
   },
 
-  async RedriveDeadLetter(context, request, call) {
-    const v = new Violations()
-    const { requestHash, expectedVersion: etag } = buildCommandGuards(context, v, 'retry', request)
-    const name = locateTask(context, v, request)
-    const { overrides, scheduleTime } = request
-    const fireAtMs = parseDueTime(
-      { scheduleTime },
-      { violations: v, path: '', ...readRequestTime(context) },
-    )
-    await admitOverrides(context, v, { ...name, overrides }, call)
-    context.quotas.admitChanges(name.namespace)
-    const isTimeChosen = scheduleTime === null ? undefined : true
-    const retry = { type: 'RetryTask', key: name.key, fireAtMs, isTimeChosen, requestHash } as const
-    for (let attempt = 1; ; attempt += 1) {
-      let command: Command = { ...retry, expectedVersion: etag }
-      const warnings: Output<'Warning'>[] = []
-      if (overrides !== null) {
-        const { task } = await readTask(context, request, call)
-        assertOverridesFit(task.definition, overrides)
-        const definition = withOverrides(task.definition, overrides)
-        const renewsKey = overrides.newIdempotencyKey || undefined
-        command = { ...retry, expectedVersion: etag || task.version, definition, renewsKey }
-        if (renewsKey) warnings.push(...warnOfDroppedSignals('overrides.new_idempotency_key', task))
-      }
-      const written = await writeTask(context, name, command, call)
-      const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === 0
-      if (lostRace && attempt < updateTriesMax) continue
-      warnings.push(...listContentWarnings('overrides.payload', written.task))
-      return { task: buildChangeReply(written).task, warnings }
-    }
-  },
+  RedriveDeadLetter: redriveById,
 }
 
-function toWire(found: FoundTask, related: RelatedTasks, full: boolean): Output<'DeadLetter'> {
+function toWire(
+  found: FoundTask,
+  related: RelatedTasks,
+  { full, nowMs }: { readonly full: boolean; readonly nowMs: number },
+): Output<'DeadLetter'> {
   const { task } = found
   const wire = foundToWire(found, full)
   const newest = full ? task.attempts.toReversed() : []
@@ -147,6 +110,6 @@ function toWire(found: FoundTask, related: RelatedTasks, full: boolean): Output<
     settled: superseder?.outcome === 'SUCCEEDED',
     callerMovedOn: hasCallerMovedOn(related, task),
     mayHaveCompensated: mayHaveCompensated(related, task),
-    hazard: null,
+    hazard: findHazard(related, task, nowMs) ?? null,
   }
 }

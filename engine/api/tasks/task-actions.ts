@@ -21,6 +21,7 @@ import {
 } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { warnOfHeldSignals } from './calls/signal-warnings.ts'
+import { redriveById } from './calls/redrive-call.ts'
 import { familyPrefix } from './groups/child-id.ts'
 import { waitersFirst } from './groups/family-order.ts'
 import {
@@ -74,11 +75,7 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
   },
 
   async RetryTask(context, request, call) {
-    const { v, base, submit } = beginAction(context, 'retry', request, call)
-    const fireAtMs = parseDueTime(request, { violations: v, path: '', ...readRequestTime(context) })
-    const isTimeChosen = request.scheduleTime === null ? undefined : true
-    const written = await submit({ type: 'RetryTask', ...base, fireAtMs, isTimeChosen })
-    return { task: buildChangeReply(written).task }
+    return { task: (await redriveById(context, request, call)).task }
   },
 
   async DeleteTask(context, request, call) {

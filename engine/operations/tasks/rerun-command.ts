@@ -54,6 +54,10 @@ export function buildRerunCommand(rerun: Rerun, task: TaskRecord): RerunCommand 
   const problem =
     findQueueProblem(rerun.context, task)?.why ?? findTimeoutProblem(task.definition, rerun.policy)
   if (problem !== undefined) return problem
+  return isRedrivenInPlace(rerun, task) ? buildRedrive(rerun, task) : buildCreation(rerun, task)
+}
+
+export function isRedrivenInPlace(rerun: Rerun, task: TaskRecord): boolean {
   const isMember = hasBarrier(task) || task.extra?.family?.link !== undefined
   const isRun = task.origin?.run !== undefined && rerun.copiesFailedRuns !== true
   // A copy would repeat the steps that have completed, and would lack the signals.
@@ -61,8 +65,6 @@ export function buildRerunCommand(rerun: Rerun, task: TaskRecord): RerunCommand 
   // A cancelled group takes no member back, so there a failed member gets a copy like any task.
   const hasPlace = (isMember || isRun || hasSteps) && !isCancelledFamily(rerun.related, task)
   return task.state === 'FAILED' && hasPlace
-    ? buildRedrive(rerun, task)
-    : buildCreation(rerun, task)
 }
 
 export function chooseCopyKey(rerun: Rerun, key: string): string {

@@ -13,7 +13,13 @@ import { operationLimits } from '#engine/api/operations/operation-limits'
 import { supersededNotes } from '#engine/api/tasks/reads/related-tasks'
 import { findStepReasonToSkip } from '#engine/api/tasks/reads/step-repairs'
 import { changesPolicy } from '#engine/api/tasks/input/policy-change'
-import { buildRerunCommand, chooseCopyKey, type Rerun, type RerunCommand } from './rerun-command.ts'
+import {
+  buildRerunCommand,
+  chooseCopyKey,
+  isRedrivenInPlace,
+  type Rerun,
+  type RerunCommand,
+} from './rerun-command.ts'
 import { operationLabel } from '#engine/api/tasks/input/rerun-copy'
 import { countChildren, walkDescendants } from '#engine/api/tasks/groups/started-tasks'
 
@@ -107,9 +113,12 @@ export class RerunSelection {
       matches: (caller) => this.matches(caller),
       renewsKeys: false,
       hasOverrides: changesPolicy(this.#rerun.policy),
-      skipsCompensated: this.#page.request.details['skipCompensated'] === true,
+      request: this.#page.request,
+      nowMs: this.#rerun.context.clock.wallMs(),
     })
-    if (ofSteps !== undefined) return ofSteps
+    // A copy has a new idempotency key, so what a receiver remembers makes no difference to it.
+    const isMoot = ofSteps === 'OUTCOME_FORGOTTEN' && !isRedrivenInPlace(this.#rerun, task)
+    if (ofSteps !== undefined && !isMoot) return ofSteps
     return isKnownDone(task) && !this.#states.includes('COMPLETED') ? 'SUCCEEDED_LATE' : undefined
   }
 

@@ -1,5 +1,5 @@
 // Implements RerunTask and BulkRerunTasks, which run finished tasks again. A task that is named by
-// its id runs even if a filter would leave it out, and the response warns of what that repeats.
+// its id runs even if a filter would leave it out, but needs `force` if that does harm (HAZARD-1).
 
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
@@ -16,7 +16,8 @@ import { buildCommandGuards, readShard } from '#engine/api/request/shard-calls'
 import { checkPolicyChange, encodePolicyChange } from '#engine/api/tasks/input/policy-change'
 import { describeSuperseder, RelatedTasks } from '#engine/api/tasks/reads/related-tasks'
 import { warnOfDroppedSignals } from '#engine/api/tasks/calls/signal-warnings'
-import { listStepWarnings } from '#engine/api/tasks/reads/step-repairs'
+import { assertRepairIsSafe } from '#engine/api/tasks/reads/repair-hazards'
+import { encodeForce, listStepWarnings } from '#engine/api/tasks/reads/step-repairs'
 import {
   admitCopies,
   buildRerunCommand,
@@ -46,7 +47,6 @@ const allowedStates = /_(?:COMPLETED|FAILED|CANCELLED|EXPIRED)$/
 
 export const bulkRerunMethods: Methods<'OperationService'> = {
   async BulkRerunTasks(context, request, call) {
-    const { skipCompensated } = request
     const v = new Violations()
     checkPolicyChange(v, '', request)
     if (request.filter?.states.some((state) => !allowedStates.test(state))) {
@@ -60,7 +60,7 @@ export const bulkRerunMethods: Methods<'OperationService'> = {
     const details = {
       filter,
       ...encodePolicyChange(request),
-      skipCompensated,
+      ...encodeForce(request),
       linksCopies: true,
       unlinkedReruns: listUnlinkedReruns(context.store.table, selected.namespace),
     }
@@ -103,6 +103,10 @@ export const rerunMethods: Methods<'TaskService', TaskContext> = {
     if (wasRedrivenBy(rerun, task)) return reply(task)
     const built = await buildCommandOrThrow(rerun, { task, shard }, call)
     const command = request.asNewTask ? withDefaultRetention(context, built) : built
+    const repair = { atMs: context.clock.wallMs(), hasNewKey: command.type === 'CreateTask' }
+    // This very request may have made a copy that has done the work, and has been deleted since.
+    const isRepeated = task.extra?.lineage?.keys.includes(deriveCopyKey(key, requestHash)) === true
+    if (!request.force && !isRepeated) assertRepairIsSafe(related, task, repair)
     const warnings = listRepeatWarnings(related, task, command)
     if (request.validateOnly) return reply(previewResult(task, command), warnings)
     if (command.type === 'RetryTask') context.quotas.admitChanges(name.namespace)

@@ -42,7 +42,12 @@ import {
   waitersLast,
 } from '#engine/api/tasks/groups/family-order'
 import { withBufferedRuns } from './buffered-run-pages.ts'
-import { applyScreen, type Screen, screenPurge, screenRedrive } from './dead-letter-selection.ts'
+import {
+  applyScreen,
+  type Screen,
+  screenPurge,
+  createRedriveScreen,
+} from './dead-letter-selection.ts'
 import { parseTaskFilter, timeFields } from '#engine/api/tasks/reads/filter-input'
 import { resolveFilter } from '#engine/api/tasks/reads/filter-resolution'
 import {
@@ -59,6 +64,7 @@ import {
   readStoredOverrides,
   withOverrides,
 } from '#engine/api/tasks/input/task-overrides'
+import { encodeForce } from '#engine/api/tasks/reads/step-repairs'
 import { listUnlinkedReruns } from '#engine/api/tasks/reads/unlinked-copies'
 
 /** The maximum number of records that one page scans, whether or not they match. */
@@ -142,7 +148,6 @@ function createDeadLetterMethod(kind: OperationKind, what: string) {
     const v = new Violations()
     const namespace = checkBulk(v, request)
     const { queueId, options, overrides = null, onDifference, onlySettled = false } = request
-    const { skipCompensated = false } = request
     if (request.filter === null && queueId === '') {
       v.add('filter', 'is required without a queue_id; an empty one means every dead letter')
     }
@@ -159,10 +164,17 @@ function createDeadLetterMethod(kind: OperationKind, what: string) {
     // happened to the tasks since.
     const isNew = findOperationByRequestId(context, options?.requestId ?? '', call) === undefined
     const redrive = overrides && isNew && { namespace, filter, overrides, onDifference }
-    const warnings = redrive ? await checkDifferences(context, redrive, call) : []
+    const { warnings = [], comparedHash } = redrive
+      ? await checkDifferences(context, redrive, call)
+      : {}
     const unlinkedReruns = listUnlinkedReruns(context.store.table, namespace)
-    const screening = { onlySettled, skipCompensated, unlinkedReruns }
-    const details = { filter, ...encodeOverrides(overrides), ...screening }
+    const screening = { onlySettled, ...encodeForce(request), unlinkedReruns }
+    const details = {
+      filter,
+      ...encodeOverrides(overrides),
+      ...screening,
+      ...(comparedHash !== undefined && { comparedHash }),
+    }
     const selection = describeSelection('TaskFilter', { ...request.filter, ...inQueue })
     const description = onlySettled ? `${what} whose work a rerun has done` : what
     const started = { kind, what: description, selection, namespace, details }
@@ -196,7 +208,7 @@ export function taskSteps(context: ShardContext) {
     OPERATION_KIND_RUN_TASKS: createTaskStep(context, runCommand),
     OPERATION_KIND_REDRIVE: createTaskStep(context, redriveCommand, {
       order: waitersLast,
-      screen: screenRedrive,
+      screen: createRedriveScreen(context.clock),
     }),
     OPERATION_KIND_UPDATE_TASK_LABELS: editStep(context, labelEdit),
     OPERATION_KIND_UPDATE_TASK_POLICY: editStep(context, policyEdit),

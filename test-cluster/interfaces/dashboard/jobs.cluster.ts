@@ -26,7 +26,9 @@ test('jobs in the dashboard', async (t) => {
   await t.test('a failed group names its real counts and first error', () => failedGroup(shown))
   await t.test('a stalled group says why', () => stalledGroups(shown))
   await t.test('a sleeping job shows its steps', () => sleepingJob(shown))
-  await t.test('a retry can leave out the jobs that have compensated', () => compensatedJob(shown))
+  await t.test('a retry leaves out the jobs that have compensated, until it is forced', () =>
+    compensatedJob(shown),
+  )
   await t.test('a page that cannot be loaded offers a reload', () => missingScript(shown))
 })
 
@@ -106,8 +108,8 @@ async function compensatedJob({ page, client }: DashboardFixture): Promise<void>
   await page.getByRole('row', { name: /refunded.*may have compensated/ }).waitFor()
   await page.getByRole('button', { name: 'Retry all' }).click()
   const form = page.getByRole('dialog')
-  await form.getByLabel('Leave out the jobs that may have compensated').check()
-  await form.locator('.command code', { hasText: '--skip-compensated' }).waitFor()
+  await form.getByText(/1 left out, because .* may have compensated.*\(refunded\)/).waitFor()
+  await form.getByLabel('Force the retry').waitFor()
   await form.getByRole('button', { name: /^Retry/ }).click()
   await eventually('the redrive has retried the paid order, and has ended', async () => {
     const { redriveCount } = await client.getTask('paid')
@@ -116,6 +118,17 @@ async function compensatedJob({ page, client }: DashboardFixture): Promise<void>
     return (redriveCount === 1 && hasEnded) || `${redriveCount} redrives`
   })
   assert.equal((await client.getTask('refunded')).redriveCount, 0)
+  await page
+    .getByRole('row', { name: /refunded/ })
+    .getByRole('checkbox')
+    .check()
+  await page.getByRole('button', { name: 'Retry 1' }).click()
+  await form.getByRole('button', { name: /^Retry/ }).click()
+  await form.getByText(/refunded is not run again/).waitFor()
+  await form.getByLabel('Force the retry').check()
+  await form.getByRole('button', { name: /^Retry/ }).click()
+  await form.waitFor({ state: 'hidden' })
+  assert.equal((await client.getTask('refunded')).redriveCount, 1)
 }
 
 async function run(shown: DashboardFixture): Promise<void> {

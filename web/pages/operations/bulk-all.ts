@@ -13,7 +13,8 @@ import type { Route } from '#web/browser/route'
 import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/parts/filter.ts'
 import { parseNumberField } from '#web/controls/form-input'
 import { plural } from '#web/text/wording'
-import { cancel, type FilterKind, fixFields, retry, skipCompensatedField } from './bulk-kinds.ts'
+import { cancel, type FilterKind, fixFields, retry } from './bulk-kinds.ts'
+import { forceField } from '../tasks/parts/task-actions.ts'
 import { countSnoozed } from '../tasks/parts/state-chips.ts'
 import { formatNotes } from './operation-words.ts'
 import { rerun } from './policy-kinds.ts'
@@ -33,7 +34,8 @@ interface BulkProps extends ButtonLook {
 interface Counted {
   /** The sentences in which a dry run says what it would leave out. */
   readonly notes?: readonly string[]
-  readonly mayHaveCompensated?: boolean
+  /** True if `force` would include tasks that the dry run has left out. */
+  readonly offersForce?: boolean
   readonly amount: number
   readonly isLowerBound: boolean
   /** The filter that was used for the count. The page's filter may have changed since. */
@@ -82,24 +84,21 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
     snoozed > 0 ? [`The filter matches ${plural(snoozed, 'snoozed or sleeping task')}.`] : []
   const counted = { amount, isLowerBound: answer.lowerBound === true, filter, notes }
   return kind === retry && amount > 0
-    ? { ...counted, ...(await checkSteps(route, filter)) }
+    ? { ...counted, ...(await checkHazards(route, filter)) }
     : counted
 }
 
-const stepNoteCodes = /^(?:CALLER_|MAY_HAVE_COMPENSATED|FAILURE_STAYS|SIGNALS_)/
+const forcibleCodes = /^(?:COMPENSATED|OUTCOME_FORGOTTEN)/
 
 /**
- * Asks a dry run what a retry means for jobs with steps. Its count is no bound, because the form
- * can change which called jobs are left out.
+ * Asks a dry run what a retry leaves out. Its count is no bound, because the form can change that.
  */
-async function checkSteps(route: Route, filter: Filter): Promise<Partial<Counted>> {
+async function checkHazards(route: Route, filter: Filter): Promise<Partial<Counted>> {
   const operation = await runDry(route, retry, filter)
-  if (operation.state !== 'OPERATION_STATE_SUCCEEDED') {
-    const note = 'Not all could be checked in time for jobs that have compensated for a failure.'
-    return { notes: [note], mayHaveCompensated: true }
-  }
-  const notes = operation.notes?.filter(({ code = '' }) => stepNoteCodes.test(code)) ?? []
-  return { notes: formatNotes({ notes }), mayHaveCompensated: warnsOfCompensation(operation) }
+  if (operation.state !== 'OPERATION_STATE_SUCCEEDED')
+    return { notes: ['Not all could be checked in time. Any that would do harm are left out.'] }
+  const offersForce = operation.notes?.some(({ code = '' }) => forcibleCodes.test(code)) === true
+  return { notes: formatNotes(operation), offersForce }
 }
 
 async function runDry(
@@ -112,10 +111,6 @@ async function runDry(
   return (await post<'BulkCancelTasksResponse'>(at, request)).operation ?? {}
 }
 
-function warnsOfCompensation({ notes = [] }: Message<'Operation'>): boolean {
-  return notes.some(({ code }) => code === 'MAY_HAVE_COMPENSATED')
-}
-
 /**
  * Counts the affected tasks where the ordinary count would be wrong. A cancel also affects a
  * schedule's buffered runs, and a rerun leaves out some of the tasks that match.
@@ -126,8 +121,7 @@ async function countByDryRun(route: Route, kind: FilterKind, filter: Filter): Pr
   // The bound of a rerun also counts the children that the copies will start.
   const started = operation.notes?.find(({ code }) => code === 'STARTED_AGAIN')
   const amount = Number(operation.totalCount ?? 0) + Number(started?.count ?? 0)
-  const mayHaveCompensated = warnsOfCompensation(operation)
-  return { amount, isLowerBound, filter, notes: formatNotes(operation), mayHaveCompensated }
+  return { amount, isLowerBound, filter, notes: formatNotes(operation) }
 }
 
 /**
@@ -199,7 +193,7 @@ function buildConfirmationForm(
     ],
     isDangerous,
     fields: [
-      ...(found.mayHaveCompensated ? [skipCompensatedField] : []),
+      ...(found.offersForce ? [forceField] : []),
       ...(kind.fields ?? []),
       { ...rateField, hint: perSecond || 'no limit' },
       maxField,

@@ -11,7 +11,12 @@ import type { Method } from '#web/api/session'
 import { pairLines, parsePairLines, buildCommandWithPayload } from '#web/controls/form-input'
 import { findActiveWait } from '../tasks/parts/family.ts'
 import { buildPolicyChange, policyFields, readPolicyOptions } from '../tasks/parts/policy-fields.ts'
-import { type Changes, newKeyField, buildOverrides } from '../tasks/parts/task-actions.ts'
+import {
+  type Changes,
+  newKeyField,
+  buildOverrides,
+  readForce,
+} from '../tasks/parts/task-actions.ts'
 
 export interface BulkKind {
   /** The verb on the button, such as "Cancel". */
@@ -41,10 +46,6 @@ export interface BulkKind {
     readonly perSecond?: number
   }
   readonly each: {
-    /** A sentence that the confirmation form adds. */
-    readonly note?: string
-    /** Returns a sentence that the form adds because this task is selected. */
-    readonly warnOf?: (task: Task) => string | undefined
     readonly method: Method
     /** Changes one task. Resolves to false if the task turned out to need no change. */
     readonly change: (task: Task, values: Values, requestId: string) => Promise<boolean>
@@ -172,13 +173,6 @@ const readChanges = ({ url, host, payload, queue, newKey }: Values): Changes => 
   queue: queue || undefined,
 })
 
-/** The confirmation offers this field if its dry run has found such jobs. */
-export const skipCompensatedField: Field = {
-  name: 'skipCompensated',
-  label: 'Leave out the jobs that may have compensated',
-  type: 'checkbox',
-}
-
 const fix = { section: 'Change them first', hint: 'unchanged' }
 
 export const retry: BulkKind = {
@@ -197,7 +191,7 @@ export const retry: BulkKind = {
       // Have the server refuse to overwrite values that differ between tasks, unless the user
       // allows it. A warning would arrive only after the values were lost.
       onDifference: `ON_DIFFERENCE_${values['overwrite'] ? 'OVERWRITE' : 'REFUSE'}`,
-      ...(values['skipCompensated'] && { skipCompensated: true }),
+      ...readForce(values),
     }),
     command(options, values) {
       const { url, host, payload, queue: toQueue } = readChanges(values)
@@ -210,21 +204,16 @@ export const retry: BulkKind = {
         ...readPolicyOptions(values),
         overwrite,
         newKey: Boolean(values['newKey']),
-        skipCompensated: Boolean(values['skipCompensated']),
+        ...readForce(values),
       })
     },
   },
   each: {
     method: 'TaskService/RetryTask',
-    note: 'Any that succeeded too late will repeat their work. So will settled ones.',
-    warnOf: (task) =>
-      task.steps !== undefined || task.parent !== undefined
-        ? 'Jobs keep their finished steps even if they have compensated, and a called job runs ' +
-          'even if its caller has moved on.'
-        : undefined,
-    change: (task, _, requestId) => post(`${pathOf(task)}:retry`, { requestId }).then(Boolean),
-    command: (ids, namespace) =>
-      ids.map((id) => schedctl('task retry', [id], { namespace })).join('\n'),
+    change: (task, values, requestId) =>
+      post(`${pathOf(task)}:retry`, { requestId, ...readForce(values) }).then(Boolean),
+    command: (ids, namespace, values) =>
+      ids.map((id) => schedctl('task retry', [id], { namespace, ...readForce(values) })).join('\n'),
   },
 }
 

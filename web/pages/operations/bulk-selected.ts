@@ -10,6 +10,7 @@ import { count } from '#web/text/format'
 import type { Task } from '#web/messages'
 import type { PageProps } from '#web/api/session'
 import { plural } from '#web/text/wording'
+import { forceField } from '../tasks/parts/task-actions.ts'
 import type { BulkKind } from './bulk-kinds.ts'
 
 const callsAtOnceMax = 4
@@ -29,6 +30,8 @@ interface Batch {
   readonly tasks: readonly Task[]
   readonly changed: Set<string>
   readonly unchanged: Set<string>
+  /** The server's reasons for refusing retries in the last round. */
+  refusals: string[]
   isStopped: boolean
 }
 
@@ -42,7 +45,14 @@ export function SelectedActions(props: SelectedProps): ComponentChildren {
     )
     if (tasks.length === 0 || !session.mayCall(kind.each.method, route.namespace)) return null
     const onClick = (): void =>
-      setBatch({ kind, tasks, changed: new Set(), unchanged: new Set(), isStopped: false })
+      setBatch({
+        kind,
+        tasks,
+        changed: new Set(),
+        unchanged: new Set(),
+        refusals: [],
+        isStopped: false,
+      })
     const look = { type: 'button', class: kind.isDangerous ? 'dangerous' : '' } as const
     return h('button', { ...look, onClick }, `${kind.verb} ${count(tasks.length)}`)
   })
@@ -70,6 +80,7 @@ function BatchForm(props: {
   const { kind, tasks } = batch
   const { verb, noun, done, isDangerous = false } = kind
   const [doneCount, setDoneCount] = useState(0)
+  const [offersForce, setOffersForce] = useState(false)
   const many = plural(tasks.length, noun)
   const ids = tasks.map(({ taskId = '' }) => taskId)
   const progress = [
@@ -77,23 +88,27 @@ function BatchForm(props: {
     meter(doneCount, tasks.length, 'Progress'),
   ]
   const hasGroups = tasks.some(({ awaited, started }) => awaited ?? started)
-  const warnings = new Set(tasks.map((task) => kind.each.warnOf?.(task)))
-  const notes = [hasGroups && kind.groupNote, kind.each.note, ...warnings]
-  const note = notes.map((one) => (one ? ` ${one}` : '')).join('')
+  const note = hasGroups && kind.groupNote ? ` ${kind.groupNote}` : ''
   const warning = isDangerous ? ' This cannot be undone.' : ''
   return h(Form, {
     title: `${verb} the selected ${noun}s`,
     button: `${verb} ${many}`,
     intro: doneCount > 0 ? progress : `${many} will be ${done}.${warning}${note}`,
     isDangerous,
-    fields: kind.fields ?? [],
+    fields: offersForce ? [forceField] : (kind.fields ?? []),
     command: (values) => kind.each.command(ids, namespace, values),
-    send: (values, requestId) => changeEach(batch, { values, requestId }, setDoneCount),
+    send: (values, requestId) =>
+      changeEach(batch, { values, requestId }, setDoneCount).finally(() =>
+        setOffersForce(batch.refusals.length > 0),
+      ),
     close,
   })
 }
 
-/** Stops at the first error. Sending the form again continues with the tasks that are left. */
+/**
+ * Stops at the first error, but not at a refused retry. Sending the form again continues with the
+ * tasks that are left.
+ */
 async function changeEach(
   batch: Batch,
   { values, requestId }: { readonly values: Values; readonly requestId: string },
@@ -102,6 +117,7 @@ async function changeEach(
   const { kind, tasks, changed, unchanged } = batch
   const left = tasks.filter(({ taskId = '' }) => !changed.has(taskId) && !unchanged.has(taskId))
   const errors: unknown[] = []
+  batch.refusals = []
   const work = async (): Promise<void> => {
     for (let task = left.shift(); task && !batch.isStopped && !errors[0]; task = left.shift()) {
       const { taskId = '' } = task
@@ -113,7 +129,9 @@ async function changeEach(
         )
         ;(isChanged ? changed : unchanged).add(taskId)
       } catch (error) {
-        if (error instanceof ApiError && conflictStatuses.includes(error.status))
+        if (error instanceof ApiError && error.reason === 'REPAIR_REFUSED')
+          batch.refusals.push(failureText(error))
+        else if (error instanceof ApiError && conflictStatuses.includes(error.status))
           unchanged.add(taskId)
         else errors.push(error)
       }
@@ -125,6 +143,7 @@ async function changeEach(
   if (errors.length > 0) {
     throw changed.size === 0 ? errors[0] : new Error(`${summary} ${failureText(errors[0])}`)
   }
+  if (batch.refusals.length > 0) throw new Error([summary, ...batch.refusals].join(' '))
   if (unchanged.size === 0) return summary
   return `${summary} ${count(unchanged.size)} had changed meanwhile: left out.`
 }

@@ -24,7 +24,10 @@ export function describeOperationState(
 }
 
 export function formatNotes({ notes = [] }: Operation): string[] {
-  return notes.map((note) => `${count(note.count)} ${note.message}.`)
+  return notes.map(({ count: amount, message, taskIds }) => {
+    const ids = taskIds ? ` (${taskIds.join(', ')})` : ''
+    return `${count(amount)} ${message}${ids}.`
+  })
 }
 
 export function progressText(operation: Operation): string {

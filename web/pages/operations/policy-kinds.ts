@@ -17,16 +17,9 @@ export const rerun: FilterKind = {
     path: 'tasks:bulkRerun',
     note: 'Cancelled and expired tasks are copied only if you have chosen those states.',
     perSecond: 10,
-    request: (values) => ({
-      ...buildPolicyChange(values),
-      ...(values['skipCompensated'] && { skipCompensated: true }),
-    }),
+    request: (values) => buildPolicyChange(values) ?? {},
     command: (options, values) =>
-      schedctl('task rerun', [], {
-        ...options,
-        ...readPolicyOptions(values),
-        skipCompensated: Boolean(values['skipCompensated']),
-      }),
+      schedctl('task rerun', [], { ...options, ...readPolicyOptions(values) }),
   },
 }
 

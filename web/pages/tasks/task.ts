@@ -77,7 +77,8 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const repeatWarning = describeRepeat({
     hasSucceededLate: explanations.some(({ code }) => code === 'LATE_SUCCESS'),
     isSuperseded: explanations.some(({ code }) => code === 'SUPERSEDED'),
-    hasCallerMovedOn: explanations.some(({ code }) => code === 'CALLER_MOVED_ON'),
+    hasCallerMovedOn: explanations.some(({ code }) => code?.startsWith('CALLER_')),
+    isOutcomeForgotten: explanations.some(({ code }) => code === 'OUTCOME_FORGOTTEN'),
     mayHaveCompensated: explanations.some(({ code }) => code === 'MAY_HAVE_COMPENSATED'),
   })
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined

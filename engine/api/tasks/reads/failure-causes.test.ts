@@ -178,7 +178,7 @@ test('a group is failing since its first failure of that kind, however often it 
   assert.equal(await sinceAfter(2, 503), 12)
 })
 
-test('one URL for different endpoints is refused; a new host keeps each path', async (t) => {
+test('HAZARD-2: one URL or payload for different ones is refused; a new host keeps each path', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   await failShop(fixture)
   const redrive = (overrides: object, more: object = {}): Promise<Redriven> =>
@@ -187,15 +187,17 @@ test('one URL for different endpoints is refused; a new host keeps each path', a
   await assert.rejects(redrive(toOne), /different endpoints \(\/invoices\/\*\/render, \/refunds\)/)
   await assert.rejects(redrive({ host: 'new.example/api' }), /overrides.host: must be a host/)
   await assert.rejects(redrive({ queue: 'mial' }), /overrides.queue: there is no queue mial/)
-  const invoices = { filter: { taskIdPrefix: 'i' }, onDifference: 'ON_DIFFERENCE_REFUSE' }
+  const invoices = { filter: { taskIdPrefix: 'i' } }
   await assert.rejects(redrive(toOne, invoices), /URLs that differ/)
   const payload = { payload: Buffer.from('x'), overridePayload: true }
   await assert.rejects(redrive(payload, invoices), /payloads that differ/)
+  const toWorker = { target: { worker: { handler: 'render' } } }
+  await assert.rejects(redrive(toWorker, invoices), /tasks that have different ones/)
 
   const moved = await redrive({ host: 'https://new.example:8443' }, invoices)
   assert.deepEqual([moved.warnings, moved.operation?.selection], [[], 'task id prefix i'])
-  const changed = await redrive(payload, { filter: { taskIdPrefix: 'r' } })
-  assert.partialDeepStrictEqual(changed.warnings, [{ code: 'OVERWRITES_DIFFERENCES' }])
+  const refunds = { filter: { taskIdPrefix: 'r' }, onDifference: 'ON_DIFFERENCE_OVERWRITE' }
+  const changed = await redrive(payload, refunds)
   fixture.operate()
   const stateOf = ({ operation }: Redriven) =>
     fixture.operation(operation?.operationId ?? '')?.state
@@ -203,4 +205,21 @@ test('one URL for different endpoints is refused; a new host keeps each path', a
   assert.partialDeepStrictEqual(await fixture.ask('TaskService/GetTask', { taskId: 'i12' }), {
     task: { target: { webhook: { url: 'https://new.example:8443/invoices/12/render' } } },
   })
+})
+
+test('HAZARD-2: a new URL does not reach a task that fails after the comparison', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const fail = async (taskId: string): Promise<void> => {
+    await fixture.ask('TaskService/CreateTask', { task: { taskId, target: webhook(`/${taskId}`) } })
+    await attempt(fixture, taskId, { outcome: 'FAILED_PERMANENT', status: 422 })
+  }
+  await fail('acme')
+  const request = { filter: {}, overrides: { target: webhook('/moved') } }
+  const { operation }: Redriven = await fixture.ask('QueueService/RedriveDeadLetters', request)
+  await fail('globex')
+  fixture.operate()
+  const read = () => fixture.operation(operation?.operationId ?? '')
+  await until(() => read()?.state === 'OPERATION_STATE_SUCCEEDED')
+  const notes = [{ code: 'DIFFERS', taskIds: ['globex'] }]
+  assert.partialDeepStrictEqual(read(), { succeededCount: '1', notes })
 })

@@ -3,24 +3,29 @@
 //   STEP-11. A bulk redrive or rerun leaves out a called job whose caller has moved on, or whose
 //       caller runs again and makes the call itself.
 //   STEP-12. A job that took steps after its failure may have compensated for its earlier ones.
-//       A bulk repair says so, or leaves it out if it is asked to.
+//       So may one whose attempt was cut short after that failure. Repairs need `force` (HAZARD-1).
 
 import {
   findObstacleToRepair,
   hasEnded,
+  hasLostProcess,
   hasSucceeded,
   isKnownDone,
   isSafeToRepeat,
   isSeenTimeout,
   listStepsToRedrive,
   listWaitingSteps,
+  mayHideStep,
   noSteps,
   parentOf,
   readChild,
+  type StepRecord,
   type TaskRecord,
   wasCaught,
 } from '#machine'
+import type { OperationRequest } from '#engine/catalog/operation-record'
 import type { NoteCode } from '#engine/api/operations/operation-notes'
+import { hasForgottenOutcome } from './forgotten-outcomes.ts'
 import { listCallsToRedrive, type RelatedTasks } from './related-tasks.ts'
 
 /** What a bulk redrive or rerun has been asked to do. */
@@ -30,7 +35,21 @@ export interface BulkRepair {
   readonly renewsKeys: boolean
   /** True if it changes its tasks. A call that its caller redrives would miss the change. */
   readonly hasOverrides: boolean
-  readonly skipsCompensated: boolean
+  /** The operation's stored request, with the fields of `encodeForce`. */
+  readonly request: OperationRequest
+  readonly nowMs: number
+}
+
+/**
+ * Encodes what a bulk repair may override. A node of the last release, which may have to continue
+ * the operation, reads only `skipCompensated`.
+ */
+export function encodeForce(given: {
+  readonly force?: boolean
+  readonly skipCompensated?: boolean
+}): { force: boolean; skipCompensated: boolean } {
+  const { force = false, skipCompensated = false } = given
+  return { force, skipCompensated: skipCompensated || !force }
 }
 
 /** A call on the way from a task up to the root of its family. The caller may be gone. */
@@ -47,8 +66,7 @@ export function findStepReasonToSkip(
   task: TaskRecord,
   repair: BulkRepair,
 ): NoteCode | undefined {
-  const isExcluded = (job: TaskRecord): boolean =>
-    repair.skipsCompensated && mayHaveCompensated(related, job)
+  const isExcluded = (job: TaskRecord): boolean => findDoubt(related, job, repair) !== undefined
   const calls = listCallsAbove(related, task)
   const at = calls.findLastIndex(
     ({ caller }) => caller?.state === 'FAILED' && repair.matches(caller) && !isExcluded(caller),
@@ -62,7 +80,37 @@ export function findStepReasonToSkip(
   // In the remaining cases the task is redriven first, and its caller then waits for it.
   if (redriven && (repair.renewsKeys || (redriven.reachesTask && !repair.hasOverrides)))
     return 'CALLER_RUNS_AGAIN'
-  return isExcluded(task) ? 'COMPENSATED' : undefined
+  return findDoubt(related, task, repair)
+}
+
+/** Finds a hazard that `force` overrides even in bulk, because the harm is only possible. */
+function findDoubt(
+  related: RelatedTasks,
+  task: TaskRecord,
+  { request, renewsKeys, nowMs }: BulkRepair,
+): NoteCode | undefined {
+  const isForced = request.details['force'] === true
+  const skipsCompensated = !isForced || request.details['skipCompensated'] === true
+  // A new key does not excuse this in bulk. Only some of these jobs have undone their work, and the
+  // others would repeat it.
+  if (skipsCompensated && mayHaveCompensated(related, task)) return 'COMPENSATED'
+  const isForgotten = !isForced && !renewsKeys && hasForgottenOutcome(related, task, nowMs)
+  return isForgotten ? 'OUTCOME_FORGOTTEN' : undefined
+}
+
+/** Finds a job above the task that took further steps after the task's failure had reached it. */
+export function findCompensatedCaller(
+  related: RelatedTasks,
+  task: TaskRecord,
+): TaskRecord | undefined {
+  // A caller that has been redriven waits for the task again, and somebody has forced that.
+  const isWaitedFor = ({ child, caller }: Call): boolean =>
+    caller !== undefined &&
+    !hasEnded(caller) &&
+    listWaitingSteps(caller).some((step) => step.task === child.key)
+  return listCallsAbove(related, task).find(
+    (call) => hasCompensatedCall(call) && !isWaitedFor(call),
+  )?.caller
 }
 
 /** Lists what an operator has to know about a job that is redriven with its steps. */
@@ -84,7 +132,7 @@ export function mayHaveCompensated(related: RelatedTasks, task: TaskRecord): boo
   if (task.state !== 'FAILED' || task.extra?.steps === undefined || hasSucceeded(task)) return false
   const { steps } = task.extra
   if (steps.mayHaveCompensated === true || hasReplacedFailure(task)) return true
-  if (listStepsToRedrive(steps).some((step) => wasCaught(steps, step))) return true
+  if (listStepsToRedrive(steps).some((step) => mayHaveHandled(task, step))) return true
   return listCallsToRedrive(task).some((key) => {
     const child = readChild(related, key, task.number)
     return child !== undefined && mayHaveCompensated(related, child)
@@ -102,7 +150,7 @@ export function listStepWarnings(
       'redrives leave this task out',
     MAY_HAVE_COMPENSATED:
       'it, or a job that it called, took steps after a failure and may have compensated; a ' +
-      'redrive keeps the finished steps, unless a new idempotency key (--new-key) drops them',
+      'redrive needs --force, which keeps the finished steps, or --new-key, which drops them',
     FAILURE_STAYS:
       'its handler caught a failed step and then threw an error of its own, so a redrive does ' +
       'not retry that step',
@@ -119,7 +167,7 @@ export function explainLateSignals(
   if (task.state !== 'FAILED') return []
   const { list } = task.extra?.steps ?? noSteps
   const answered = list.findLast(({ sender, endedAtMs }) => sender && endedAtMs >= task.endedAtMs)
-  const open = list.find((step) => isSeenTimeout(step) && !findObstacleToRepair(task, step))
+  const open = list.find((step) => isSeenTimeout(step) && !findObstacleToRepair(task, step, true))
   const explanations = []
   if (answered !== undefined) {
     const what = `the signal ${JSON.stringify(answered.name)} has come since it failed`
@@ -162,7 +210,26 @@ function isAwaited(related: RelatedTasks, { child, caller }: Call): boolean {
 function hasCompensatedCall({ child, caller }: Call): boolean {
   const steps = caller?.extra?.steps ?? noSteps
   const step = steps.list.find(({ task }) => task === child.key)
-  return step !== undefined && (wasCaught(steps, step) || steps.mayHaveCompensated === true)
+  if (caller === undefined || step === undefined) return false
+  return mayHaveHandled(caller, step) || steps.mayHaveCompensated === true
+}
+
+/**
+ * Returns whether the handler may have begun another step after this one failed. A step is stored
+ * only when it ends, so a refund in which the worker died leaves nothing but a broken attempt. If
+ * the handler has thrown the failure on since, every step before that is on record.
+ */
+function mayHaveHandled(task: TaskRecord, step: StepRecord): boolean {
+  const steps = task.extra?.steps ?? noSteps
+  if (wasCaught(steps, step)) return true
+  if (step.state !== 'FAILED' || step.isUnseen === true || steps.uncaught === step.name)
+    return false
+  return task.attempts.some(
+    (attempt) =>
+      attempt.token >= step.token &&
+      attempt.endedAtMs >= step.endedAtMs &&
+      (mayHideStep(task, attempt) || hasLostProcess(attempt)),
+  )
 }
 
 /**

@@ -182,7 +182,7 @@ function explainLateSuccess(task: TaskRecord): Explanation[] {
   if (attempt === undefined) return []
   const fact = `attempt ${attempt.attempt} did succeed, but that was reported too late to count`
   const isLeftOut = task.state === 'FAILED' && isKnownDone(task)
-  const advice = isLeftOut ? '; a bulk redrive leaves this task out' : ''
+  const advice = isLeftOut ? '; a redrive needs its id and --force' : ''
   return [buildExplanation('LATE_SUCCESS', fact + advice, attempt.lateSuccessAtMs ?? 0)]
 }
 

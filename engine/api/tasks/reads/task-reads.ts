@@ -17,6 +17,7 @@ import { responseMarginMs } from '#engine/api/request/status'
 import { checkNamespace, checkSpan } from '#engine/api/request/validate'
 import { parseTaskFilter } from './filter-input.ts'
 import { describeSuperseder, RelatedTasks } from './related-tasks.ts'
+import { findHazard } from './repair-hazards.ts'
 import { explainLateSignals, listStepWarnings } from './step-repairs.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { explainWait, readCircumstances } from './group-explain.ts'
@@ -193,6 +194,10 @@ async function explainRerun(
     ...one,
     time: null,
   }))
+  // The other hazards have explanations of their own.
+  const hazard = findHazard(related, read.task, context.clock.wallMs())
+  if (hazard?.code === 'OUTCOME_FORGOTTEN' || hazard?.code === 'CALLER_COMPENSATED')
+    ofSteps.unshift({ code: hazard.code, message: hazard.message, time: null })
   if (superseder === undefined) return ofSteps
   const message = `${describeSuperseder(superseder)}; bulk reruns and redrives leave this task out`
   return [{ code: 'SUPERSEDED', message, time: null }, ...ofSteps]

@@ -38,6 +38,7 @@ export function describeRepeat(facts: {
   readonly isSuperseded: boolean
   readonly hasCallerMovedOn: boolean
   readonly mayHaveCompensated: boolean
+  readonly isOutcomeForgotten: boolean
 }): string | undefined {
   if (facts.hasSucceededLate) {
     return 'This task did succeed, but reported it too late. A retry repeats its work.'
@@ -50,6 +51,9 @@ export function describeRepeat(facts: {
       'This job took steps after a failure, and may have compensated. A retry keeps its finished ' +
       'steps. To start it afresh, use "Edit and retry" with a new idempotency key.'
     )
+  }
+  if (facts.isOutcomeForgotten) {
+    return 'An attempt may have succeeded, and is too old for a receiver to drop the repeat.'
   }
   if (!facts.isSuperseded) return undefined
   return 'A rerun has taken over the work of this task. A retry may repeat that work.'
@@ -71,12 +75,12 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
   const isBehindOthers = findActiveWait(task) !== undefined || hasFailedWaiting(task)
   const opener = (label: string, onClick: () => void): ComponentChildren =>
     h('button', { key: label, type: 'button', onClick }, label)
-  const action = (verb: string, label: string, done: string) => ({
+  const action = (verb: string, label: string, done: string, forced: Force = {}) => ({
     key: label,
     label,
     after,
-    command: schedctl(`task ${verb}`, [id], { namespace }),
-    act: () => callTaskMethod(task, verb, done),
+    command: schedctl(`task ${verb}`, [id], { namespace, ...forced }),
+    act: () => callTaskMethod(task, verb, done, forced),
   })
   const mayRedrive = session.mayCall('QueueService/RedriveDeadLetter', namespace)
   const close = (): void => {
@@ -100,16 +104,12 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
     state === 'failed' &&
       !isBehindOthers && [
         h(Action, {
-          ...action('retry', 'Retry', 'Retrying the task.'),
+          // Whoever confirms the warning forces the retry, which the server would refuse.
+          ...action('retry', 'Retry', 'Retrying the task.', repeatWarning ? { force: true } : {}),
           ...(repeatWarning ? { question: repeatWarning } : { isMain: true }),
         }),
         mayRedrive &&
-          opener('Edit and retry', () =>
-            setForm({
-              ...editForm(task, queues),
-              ...(repeatWarning && { intro: repeatWarning }),
-            }),
-          ),
+          opener('Edit and retry', () => setForm(editForm(task, queues, repeatWarning))),
       ],
     isBehindOthers
       ? h(Action, { ...runNow, question: runQuestion(task) })
@@ -135,9 +135,14 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
   ]
 }
 
-async function callTaskMethod(task: Task, verb: string, done: string): Promise<string> {
+async function callTaskMethod(
+  task: Task,
+  verb: string,
+  done: string,
+  forced: Force,
+): Promise<string> {
   const at = `${pathOf(task)}:${verb}`
-  const answer = await post<'CancelTaskResponse'>(at, { requestId: newRequestId() })
+  const answer = await post<'CancelTaskResponse'>(at, { requestId: newRequestId(), ...forced })
   const state = formatEnum(answer.task?.state, 'TASK_STATE')
   if (verb === 'cancel' && state !== 'cancelled') return `The task had already ended: ${state}.`
   const attempt = answer.inFlightAttempt?.attemptNumber
@@ -182,7 +187,11 @@ function rescheduleForm(task: Task): Omit<FormProps, 'close'> {
  * Builds the form that edits a task. A failed task is retried with the changes, and a waiting task
  * is updated.
  */
-function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close'> {
+function editForm(
+  task: Task,
+  queues: readonly string[],
+  repeatWarning?: string,
+): Omit<FormProps, 'close'> {
   const { namespace, taskId = '', target, queue = '' } = task
   const isFailed = task.state === 'TASK_STATE_FAILED'
   const text = payloadText(task.payload)
@@ -198,6 +207,7 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
     { name: 'payload', label: 'Payload', isLong: true, isFor: () => text !== undefined },
     { name: 'queue', label: 'Queue', suggestions: queues, isRequired: true },
     { ...newKeyField, isFor: () => (task.attemptCount ?? 0) > 0 },
+    ...(repeatWarning ? [forceField] : []),
     ...(isFailed ? policyFields.map((one) => ({ ...one, section: 'Timeout and retries' })) : []),
   ]
   const changesOf = (values: Values): Changes =>
@@ -207,7 +217,9 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
   return {
     title: isFailed ? 'Edit and retry' : 'Edit task',
     button: isFailed ? 'Retry' : 'Save',
-    intro: isFailed ? 'The task keeps its id, and its retry limits start over.' : undefined,
+    intro: isFailed
+      ? (repeatWarning ?? 'The task keeps its id, and its retry limits start over.')
+      : undefined,
     fields,
     initial,
     command(values) {
@@ -219,6 +231,7 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
           url,
           toQueue: to,
           ...readPolicyOptions(values),
+          ...readForce(values),
           newKey,
         })
       if (Object.keys(changesOf(values)).length === 0) return ''
@@ -232,7 +245,7 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
     send: (values, requestId) =>
       (isFailed ? redrive : update)(
         task,
-        { ...changesOf(values), policy: buildPolicyChange(values) },
+        { ...changesOf(values), policy: buildPolicyChange(values), ...readForce(values) },
         requestId,
       ).catch(explainConflict),
   }
@@ -245,7 +258,19 @@ export const newKeyField: Field = {
   type: 'checkbox',
 }
 
-export interface Changes {
+export const forceField: Field = {
+  name: 'force',
+  label: 'Force the retry, although it may do harm',
+  type: 'checkbox',
+}
+
+interface Force {
+  readonly force?: true
+}
+
+export const readForce = ({ force }: Values): Force => (force ? { force: true } : {})
+
+export interface Changes extends Force {
   readonly newKey?: string | undefined
   readonly url?: string | undefined
   readonly host?: string | undefined
@@ -269,7 +294,12 @@ export function buildOverrides(changes: Changes): object | undefined {
 
 async function redrive(task: Task, changes: Changes, requestId: string): Promise<string> {
   const at = path`/v1/namespaces/${task.namespace ?? ''}/deadLetters/${task.taskId ?? ''}:redrive`
-  await post(at, { overrides: buildOverrides(changes), etag: task.etag, requestId })
+  await post(at, {
+    overrides: buildOverrides(changes),
+    force: changes.force,
+    etag: task.etag,
+    requestId,
+  })
   return 'Retrying the task.'
 }
 

@@ -38,12 +38,17 @@ class AsyncDeadLetters:
         *,
         at: datetime | None = None,
         etag: str | None = None,
+        force: bool = False,
         request_id: str | None = None,
         **overrides: Unpack[Overrides],
     ) -> Task:
-        """Runs the task again, after applying `overrides` to it."""
+        """Runs the task again, after applying `overrides` to it.
+
+        If that is known to be harmful, it raises `REPAIR_REFUSED`, unless `force` is set.
+        """
         time = encode(datetime, at, "at")
         body = {"overrides": encode_overrides(overrides), "scheduleTime": time, "etag": etag}
+        body["force"] = force or None
         answer = await self._calls.write(f"{self._path(task_id)}:redrive", body, request_id)
         return decode(Task, answer.get("task"))
 
@@ -52,6 +57,7 @@ class AsyncDeadLetters:
         *,
         attempt_timeout: timedelta | None = None,
         retry: RetryPolicy | None = None,
+        force: bool = False,
         skip_compensated: bool = False,
         dry_run: bool = False,
         max_affected: int | None = None,
@@ -61,11 +67,13 @@ class AsyncDeadLetters:
     ) -> Operation:
         """Runs all matching dead letters again, optionally with a new timeout or retry policy.
 
-        `skip_compensated` leaves out the jobs that took steps after a failure.
+        The operation's `notes` list the tasks that it leaves out. `force` includes those whose
+        unknown outcome receivers have forgotten and, unless `skip_compensated` is set, the jobs
+        that may have compensated.
         """
         options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
         body: Json = {"overrides": _encode_policy(attempt_timeout, retry) or None}
-        body.update(options=options, skipCompensated=skip_compensated or None)
+        body.update(options=options, force=force or None, skipCompensated=skip_compensated or None)
         return await _start_operation(self._calls, "deadLetters:redrive", where, body, request_id)
 
     async def purge(
@@ -97,6 +105,7 @@ class AsyncOperations:
         *,
         attempt_timeout: timedelta | None = None,
         retry: RetryPolicy | None = None,
+        force: bool = False,
         skip_compensated: bool = False,
         dry_run: bool = False,
         max_affected: int | None = None,
@@ -106,11 +115,13 @@ class AsyncOperations:
     ) -> Operation:
         """Runs the matching completed and failed tasks again, as copies with new ids.
 
-        `skip_compensated` leaves out the jobs that took steps after a failure.
+        The operation's `notes` list the tasks that it leaves out. `force` includes those whose
+        unknown outcome receivers have forgotten and, unless `skip_compensated` is set, the jobs
+        that may have compensated.
         """
         options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
         body = {**_encode_policy(attempt_timeout, retry), "options": options}
-        body["skipCompensated"] = skip_compensated or None
+        body.update(force=force or None, skipCompensated=skip_compensated or None)
         return await _start_operation(self._calls, "tasks:bulkRerun", where, body, request_id)
 
     async def update_task_policy(

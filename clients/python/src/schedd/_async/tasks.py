@@ -223,20 +223,25 @@ class AsyncTasks:
         *,
         at: datetime | None = None,
         etag: str | None = None,
+        force: bool = False,
         request_id: str | None = None,
     ) -> Task:
-        """Restarts a failed task."""
-        body = {"scheduleTime": encode(datetime, at, "at"), "etag": etag}
+        """Restarts a failed task. If that is known to be harmful, it needs `force`."""
+        body = {"scheduleTime": encode(datetime, at, "at"), "etag": etag, "force": force or None}
         return decode(
             Task, (await self._post_action(task_id, "retry", body, request_id)).get("task")
         )
 
-    async def rerun(self, task_id: str, *, request_id: str | None = None) -> Task:
+    async def rerun(
+        self, task_id: str, *, force: bool = False, request_id: str | None = None
+    ) -> Task:
         """Runs a finished task again, and returns its copy, which has a new id.
 
         A failed run, or a failed member of a group or chain, is restarted, and is itself returned.
+        If that is known to be harmful, it raises `REPAIR_REFUSED`, unless `force` is set.
         """
-        return decode(Task, (await self._post_action(task_id, "rerun", {}, request_id)).get("task"))
+        answer = await self._post_action(task_id, "rerun", {"force": force or None}, request_id)
+        return decode(Task, answer.get("task"))
 
     async def delete(
         self,
