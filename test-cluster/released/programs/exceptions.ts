@@ -12,10 +12,25 @@ interface Exceptions {
 const refusedSchedules =
   "a job can no longer delete another's schedule, or leave out a zone that its definition has"
 
+const refusedRepairs = 'a repair that is known to do harm now needs force'
+
 /** The key is the name of a suite. */
 export const exceptions: Readonly<Record<string, Exceptions>> = {
   typescript: {
     dropped: {
+      'RERUN-4: a success settles its original for good, and only settled work is purged':
+        refusedRepairs,
+      'an original does not repeat the children of a cancelled or deleted copy': refusedRepairs,
+      'an undeleted copy settles its original, until that gets new content': refusedRepairs,
+      'LEASE-9: a dead letter that succeeded says so, and a bulk redrive leaves it out':
+        refusedRepairs,
+      'STEP-11: RedriveDeadLetters runs a call once, and only if its caller needs it':
+        refusedRepairs,
+      'STEP-12: RedriveDeadLetters warns of jobs that may have compensated, or leaves them out':
+        refusedRepairs,
+      'STEP-11: BulkRerunTasks runs a call once, and only if its caller needs it': refusedRepairs,
+      'STEP-12: BulkRerunTasks warns of jobs that may have compensated, or leaves them out':
+        refusedRepairs,
       "another job's schedule and an option that is not inherited warn, or are refused if strict":
         refusedSchedules,
       "tasks that are named after runs are neither listed nor removed with their schedule's runs":
