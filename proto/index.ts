@@ -1,5 +1,6 @@
 // The wire protocol: the public API sched.v1, the node-to-node messages, and their codecs.
 
+export { type OutputHeading, withCommandOutput, withoutCommandOutput } from './command-output.ts'
 export { type ApiFiles, readApiComments, readApiFiles } from './descriptions.ts'
 export type { Codec } from './fast-codec.ts'
 export { camelCase, findValueKind, listValueKinds, snakeCase, withField } from './field-path.ts'

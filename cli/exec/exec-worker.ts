@@ -3,7 +3,7 @@
 
 import { once } from 'node:events'
 import { isatty } from 'node:tty'
-import { apiLimits } from '#proto'
+import { apiLimits, type OutputHeading, withCommandOutput } from '#proto'
 import { AttemptAborted, Worker, type WorkerContext, type WorkerTask } from '#sdk'
 import { errorMessage } from '../process/failure.ts'
 import type { Session } from '../session/session.ts'
@@ -103,7 +103,8 @@ async function runTask(
     unreported = output
   }
   const progress = setInterval(() => {
-    if (unreported !== undefined) context.heartbeat(unreported.slice(-progressCharsMax))
+    if (unreported === undefined) return
+    context.heartbeat(withCommandOutput('running', unreported.slice(-progressCharsMax)))
     unreported = undefined
   }, progressEveryMs)
   const input = command.input ?? task.payloadBytes
@@ -131,7 +132,7 @@ async function runTask(
  * Builds the error for a failed command. `name` is the error type that retry rules match. The stack
  * is removed, because it describes the worker and not the command.
  */
-function buildCommandError(name: string, summary: string, { output }: CommandResult): Error {
-  const message = `${summary}\n${output.slice(-failureOutputCharsMax).toWellFormed()}`.trimEnd()
+function buildCommandError(name: string, summary: OutputHeading, { output }: CommandResult): Error {
+  const message = withCommandOutput(summary, output.slice(-failureOutputCharsMax))
   return Object.assign(new Error(message), { name, stack: '' })
 }

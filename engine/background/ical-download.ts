@@ -12,6 +12,7 @@ import { version } from '#engine/kernel/version'
 import { apiLimits } from '#proto'
 import { readIcalText } from '#proto/text'
 import { explainDisallowedHost } from '#engine/api/access/allowed-hosts'
+import { withoutQueryValues } from '#engine/kernel/redaction'
 
 export const downloadLimits = {
   /** The timeout of the whole download, including redirects. */
@@ -84,7 +85,7 @@ export class IcalDownloads {
   private async get(file: DownloadRequest, signal: AbortSignal): Promise<Answer> {
     const url = URL.parse(file.url)
     if (url === null || !/^https?:$/.test(url.protocol)) {
-      return failed(`${file.url} is not an http: or https: URL`)
+      return failed(`${withoutQueryValues(file.url)} is not an http: or https: URL`)
     }
     const refusal = explainDisallowedHost(this.view, file.namespace, url.hostname)
     if (refusal !== undefined) return failed(refusal)

@@ -75,7 +75,8 @@ export class DisabledTargets {
     const url = normalizeUrl(target.url)
     const value = targetCodec.encode({ ...target, ...by, url, disableTime: toTimestamp(atMs) })
     const changes = [{ kind: 'disabledTarget', key, expected: 'absent', value }] as const
-    const fields = { namespace: target.namespace, url: target.url, task: by.taskId }
+    // The path and the query may hold a token. Editors find the whole URL through the task.
+    const fields = { namespace: target.namespace, url: URL.parse(url)?.origin, task: by.taskId }
     const failed = 'a target could not be disabled'
     void this.options
       .store()

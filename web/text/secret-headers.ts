@@ -1,7 +1,7 @@
 // Masks the values of headers that look like credentials, so that they do not leak when a user
 // shares their screen.
 
-const secretName = /auth|token|key|secret|cookie|password/i
+const secretName = /auth|token|key|secret|cookie|password|sig|code/i
 const hidden = '•••'
 
 type Headers = Readonly<Record<string, string | undefined>>

@@ -17,6 +17,7 @@ import {
   type MessageName,
   type MessageOutputs,
   serviceDefinition,
+  withCommandOutput,
 } from '#proto'
 import type { Proof } from '../request/context.ts'
 import type { Handler } from '../request/methods.ts'
@@ -157,6 +158,22 @@ test('viewers do not see payloads and results', async () => {
     url: 'https://a.test/b?token=(hidden)&(hidden)',
   })
   assert.deepEqual(redactContents({ labels: { payload: 'x' }, n: 1 }).n, 1)
+})
+
+test("viewers see no command's output, and no query that an error quotes", () => {
+  const headings = ['exit code 3', 'ended by SIGKILL', 'stopped at the timeout of 0.5s'] as const
+  for (const heading of [...headings, 'stopped: it was cancelled'] as const) {
+    const text = `the last run failed: ${withCommandOutput(heading, 'one\ns3cret')}`
+    const shown = `the last run failed: ${heading} (output hidden)`
+    const fill = (message: string) => ({ error: { message }, lastError: message })
+    assert.deepEqual(redactContents(fill(text)), fill(shown))
+  }
+  const progress = withCommandOutput('running', 's3cret')
+  assert.deepEqual(redactContents({ progress }), { progress: 'running (output hidden)' })
+  const { message } = redactContents({ message: 'why? url: /cron?token=s3cret&n=1: refused' })
+  assert.equal(message, 'why? url: /cron?token=(hidden)&n=(hidden): refused')
+  const kept = { progress: 'row 7\nof 9', message: 'to /a?b=(hidden): no', description: 'a?b=c' }
+  assert.deepEqual(redactContents(kept), kept)
 })
 
 test('ACCESS-2: a key ends when it is revoked, or its time is over; only its hash is kept', async () => {

@@ -121,11 +121,10 @@ export class Guard {
       if (rule.role !== undefined && request !== undefined) {
         needs.push(...listRequiredRoles(path, rule, request))
         const write = call.write.bind(call) as (message: object) => boolean
-        const redactedWrite = (message: object): boolean => {
-          const isWhole = maySeePayloads(this.callers.authenticate(proof), needs)
-          return write(isWhole ? message : redactContents(message))
-        }
-        Object.assign(call, { write: redactedWrite })
+        const isRedacted = (): boolean => !maySeePayloads(this.callers.authenticate(proof), needs)
+        const redactedWrite = (message: object): boolean =>
+          write(isRedacted() ? redactContents(message) : message)
+        Object.assign(call, { write: redactedWrite, isRedacted: isRedacted() })
       }
       check()
       await this.#runWhileAuthorized(check, call, () => handler(call, demandRole))

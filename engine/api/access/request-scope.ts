@@ -1,6 +1,7 @@
 // Finds the namespaces that a request touches, and redacts responses for viewers.
 
 import { defaultNamespace } from '#engine/kernel/default-names'
+import { redactText, withoutQueryValues } from '#engine/kernel/redaction'
 import type { MessageOutputs } from '#proto'
 
 type Message = Readonly<Record<string, unknown>>
@@ -18,6 +19,8 @@ const mapFields: ReadonlySet<string> = new Set([
 ])
 /** Map fields that may hold secrets. */
 const secretMapFields: ReadonlySet<string> = new Set(['metadata', 'headers', 'options'])
+/** Fields whose text comes from a worker or a receiver, or may quote such a text. */
+const quotingField = /^(?:message|detail|summary|reason|progress|stack|error)$|(?:Error|Message)$/
 
 /**
  * Returns the namespaces that a request touches. A nested message with an empty namespace inherits
@@ -57,13 +60,14 @@ export function definesNamespace(path: string, request: object): boolean {
   return resources.some(({ namespace }) => isMessage(namespace))
 }
 
-/** Redacts payloads, results, queries of URLs and maps that may hold secrets. */
+/** Redacts payloads, results, commands' output, queries of URLs and maps that may hold secrets. */
 export function redactContents<T>(answer: T): T {
   if (Array.isArray(answer)) return answer.map(redactContents) as T
   if (!isMessage(answer)) return answer
   const parts = Object.entries(answer).map(([name, part]): [string, unknown] => {
     if (part instanceof Uint8Array) return [name, new Uint8Array(0)]
     if (typeof part === 'string' && /^url$|Url$/.test(name)) return [name, withoutQueryValues(part)]
+    if (typeof part === 'string' && quotingField.test(name)) return [name, redactText(part)]
     // A job's step has its result as text, and its own log.
     if (typeof part === 'string' && name === 'result') return [name, '']
     if (Array.isArray(part) && name === 'log') return [name, []]
@@ -77,12 +81,4 @@ export function redactContents<T>(answer: T): T {
 
 export function isMessage(part: unknown): part is Message {
   return typeof part === 'object' && part !== null && !(part instanceof Uint8Array)
-}
-
-/**
- * Hides the values in a URL's query and keeps the parameter names. Receivers that cannot accept a
- * token in a header often accept it in the query.
- */
-export function withoutQueryValues(url: string): string {
-  return url.replace(/\?.*/s, (query) => query.replaceAll(/([?&])([^&=]*=)?[^&]*/g, '$1$2(hidden)'))
 }

@@ -41,3 +41,53 @@ test('and to no other', () => {
   const kept = to('https://a.example.com/y', 'Bearer A')
   assert.deepEqual(applied({ callbacks: [moved] }, { callbacks: [a] }), { callbacks: [kept] })
 })
+
+const calling = (url: string, event = 'FAILED') => ({
+  events: [event],
+  target: { webhook: { url, headers: {} } },
+})
+
+test('names that look secret are hidden, in forms that no release can store', () => {
+  const secret = ['token', 'x-functions-key', 'apikey', 'accessKeyId', 'sig', 'code', 'X-Signature']
+  for (const name of [...secret, 'keyword', 'design', 'author', 'accept-encoding']) {
+    const webhook = { url: `https://a.test/?${name}=s3cret`, headers: { [name]: 's3cret' } }
+    const hidden = withoutSecrets({ webhook })
+    assert.deepEqual(applied(hidden, { webhook }), { webhook })
+    if (!secret.includes(name)) assert.deepEqual(hidden, { webhook })
+    else assert.doesNotMatch(JSON.stringify(hidden), /s3cret|"https:/)
+  }
+  const { headers } = withoutSecrets({ headers: { cookie: 'a', 'x-functions-key': 'b' } })
+  assert.deepEqual(headers, { cookie: '<secret>', 'x-functions-key': '‹secret›' })
+})
+
+test('a URL comes back character for character, and labels are left alone', () => {
+  const icsUrl = 'https://A.test:443/a%2fb?x=1+2&key=a%3D=&flag&key=b&sig=#part?key=c'
+  const before = { icsUrl, labels: { url: icsUrl } }
+  assert.deepEqual(withoutSecrets(before), {
+    ...before,
+    icsUrl:
+      'redacted+https://A.test:443/a%2fb?x=1+2&key=<secret>&flag&key=<secret>&sig=#part?key=c',
+  })
+  assert.deepEqual(applied(withoutSecrets(before), before), before)
+})
+
+test("a query's secret survives edits of its URL, but goes to no other host", () => {
+  const before = calling('https://a.test/x?token=A')
+  const edited = (url: string): unknown => applied(calling(url), before)
+  const field = ['schedule.target.webhook.url']
+  assert.deepEqual(edited('https://a.test/x?token=<secret>'), before)
+  assert.deepEqual(edited('redacted+https://a.test/x?token=B'), calling('https://a.test/x?token=B'))
+  const moved = edited('redacted+https://a.test/y?n=1&token=<secret>')
+  assert.deepEqual(moved, calling('https://a.test/y?n=1&token=A'))
+  assert.deepEqual(edited('redacted+https://b.test/x?token=<secret>'), field)
+  assert.deepEqual(edited('redacted+https://a.test/x?key=<secret>'), field)
+})
+
+test('callbacks whose URLs differ only in a secret each keep their own', () => {
+  const failed = calling('https://a.test/x?token=A')
+  const completed = calling('https://a.test/x?token=B', 'COMPLETED')
+  const before = { callbacks: [failed, completed, calling('https://a.test/x?token=C')] }
+  assert.deepEqual(applied(withoutSecrets(before), before), before)
+  const left = { callbacks: [completed] }
+  assert.deepEqual(applied(withoutSecrets(left), before), left)
+})

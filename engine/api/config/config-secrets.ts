@@ -1,21 +1,31 @@
-// Redacts authentication headers from exports, which end up in version control, and restores their
-// values when an export is applied.
+// Hides the secrets in headers and in the queries of URLs from exports, which end up in version
+// control, and restores them when an export is applied.
 
+import { findParameter, mapParameters } from '#engine/kernel/secret-names'
 import type { Violations } from '#engine/kernel/violations'
 import { snakeCase } from '#proto'
 import { isMessage } from '../access/request-scope.ts'
-import type { Message } from './config-kinds.ts'
+import { mapFields, type Message } from './config-kinds.ts'
+import { hideHeader, hideUrl, isPlaceholder, withoutSchemePrefix } from './secret-placeholders.ts'
 
-/** Replaces a secret in an export. When the export is applied, it means "keep the stored value". */
-export const secretPlaceholder = '<secret>'
+/** A diff names its fields in snake case. */
+const urlFields = ['url', 'icsUrl', 'ics_url'] as const
 
-const isSecretName = (name: string): boolean =>
-  /authorization|cookie|token|secret|password|api-?key/i.test(name)
+/** A part of a definition that can hold secrets: a webhook, a broker message or a calendar. */
+interface Holder {
+  readonly part: Message
+  readonly path: readonly string[]
+  /** The events of the callback that it belongs to, or ''. */
+  readonly events: string
+}
 
-type Change = (value: string, path: readonly string[]) => string
+interface Changes {
+  readonly url: (url: string, holder: Holder, field: string) => string
+  readonly header: (name: string, value: string, holder: Holder) => string
+}
 
 export function withoutSecrets<Part>(part: Part): Part {
-  return mapSecretHeaders(part, [], () => secretPlaceholder)
+  return mapHolders(part, (holder) => changeValues(holder, { url: hideUrl, header: hideHeader }))
 }
 
 /**
@@ -28,84 +38,118 @@ export function restoreSecrets(
   before: Message | undefined,
   { v, path }: { readonly v: Violations; readonly path: string },
 ): Message {
-  const known = findHeaderHolders(before)
-  return mapSecretHeaders(message, [], (value, steps) => {
-    if (value !== secretPlaceholder) return value
-    const carrier = steps.slice(0, -2)
-    const name = steps.at(-1) ?? ''
-    const found = findStoredSecret(known, {
-      name,
-      position: carrier.join('.'),
-      to: getAtPath(message, carrier),
+  const known = listHolders(before)
+  const refuse = (holder: Holder, field: string, why: string): void => {
+    const steps = [path, ...holder.path.map(snakeCase), field]
+    v.add(steps.join('.').replaceAll(/\.(\d+)(?=\.)/g, '[$1]'), why)
+  }
+  const url: Changes['url'] = (given, holder, field) =>
+    mapParameters(withoutSchemePrefix(given), (parameter) => {
+      const { name, value } = parameter
+      if (!isPlaceholder(name, value)) return value
+      const found = findStoredSecret(known, holder, {
+        addressOf: (part) => hideUrl(addressOf(part)),
+        valueOf: (part) => findParameter(addressOf(part), parameter),
+      })
+      if (found !== undefined) return found
+      const why = `its parameter "${name}" ${leftOut}: write the value in place of ${value}`
+      refuse(holder, snakeCase(field), why)
+      return value
     })
+  const header: Changes['header'] = (name, value, holder) => {
+    if (!isPlaceholder(name, value)) return value
+    const valueOf = (part: Message): unknown => (part['headers'] as Message | undefined)?.[name]
+    const found = findStoredSecret(known, holder, { addressOf, valueOf })
     if (found !== undefined) return found
-    const field = steps.map((step, i) => (steps[i - 1] === 'headers' ? step : snakeCase(step)))
-    v.add(
-      `${path}.${field.join('.').replaceAll(/\.(\d+)/g, '[$1]')}`,
-      'was left out of the export, and there is none for this receiver here: make a credential ' +
-        'with "schedctl credential create" and name it in "credential", or write the value',
-    )
+    const remedy = 'make a credential with "schedctl credential create" and name it in "credential"'
+    refuse(holder, `headers.${name}`, `${leftOut}: ${remedy}, or write the value`)
     return value
-  })
+  }
+  return mapHolders(message, (holder) => changeValues(holder, { url, header }))
 }
 
-/** A part of a definition that has headers: a webhook request or a broker message. */
-interface HeaderHolder {
-  readonly position: string
-  readonly part: Message
-}
-
-function findHeaderHolders(part: unknown, path: readonly string[] = []): HeaderHolder[] {
-  if (!isMessage(part)) return []
-  const own = 'headers' in part ? [{ position: path.join('.'), part }] : []
-  const below = Object.entries(part).flatMap(([name, value]) =>
-    findHeaderHolders(value, [...path, name]),
-  )
-  return [...own, ...below]
-}
-
-const getAtPath = (part: unknown, steps: readonly string[]): unknown =>
-  steps.reduce<unknown>((inner, step) => (inner as Message | undefined)?.[step], part)
+const leftOut = 'was left out of the export, and there is none for this receiver here'
 
 /**
- * Finds the stored header value for the same address, or for the same position in the definition if
- * only the URL's path has changed.
+ * Finds the stored value for the same address, or for the same position in the definition if only
+ * the URL's path or query has changed. Callbacks may share an address and differ in their secrets.
+ * Those are told apart by their events, and then by their position.
  */
 function findStoredSecret(
-  known: readonly HeaderHolder[],
-  wanted: { readonly name: string; readonly position: string; readonly to: unknown },
+  known: readonly Holder[],
+  wanted: Holder,
+  read: {
+    readonly addressOf: (part: Message) => string
+    readonly valueOf: (part: Message) => unknown
+  },
 ): string | undefined {
-  const { name, position, to } = wanted
-  const valueOf = ({ part }: HeaderHolder): unknown => (part['headers'] as Message)[name]
-  const same = known.filter(({ part }) => addressOf(part) === addressOf(to))
-  const values = new Set(same.map(valueOf).filter((value) => typeof value === 'string'))
-  const [only] = values
-  if (values.size === 1) return only
-  const here = (values.size > 1 ? same : known).find((each) => each.position === position)
-  if (here === undefined || originOf(here.part) !== originOf(to)) return undefined
-  const value = valueOf(here)
-  return typeof value === 'string' ? value : undefined
+  const valuesOf = (holders: readonly Holder[]): string[] => [
+    ...new Set(holders.map(({ part }) => read.valueOf(part)).filter(isString)),
+  ]
+  const same = known.filter(({ part }) => read.addressOf(part) === read.addressOf(wanted.part))
+  const here = (valuesOf(same).length > 0 ? same : known).filter(
+    ({ part, path }) =>
+      path.join() === wanted.path.join() && originOf(part) === originOf(wanted.part),
+  )
+  const candidates = [same, same.filter(({ events }) => events === wanted.events), here]
+  return candidates.map(valuesOf).find((values) => values.length === 1)?.[0]
 }
 
-/** Returns the URL of a webhook, or the connection and destination of a broker message. */
-function addressOf(part: unknown): string {
-  const { url, headers: _, ...others } = part as Message
-  return typeof url === 'string' ? url : JSON.stringify(others)
+const isString = (value: unknown): value is string => typeof value === 'string'
+
+const urlOf = (part: Message): string | undefined =>
+  urlFields.map((field) => part[field]).find(isString)
+
+/** Returns the URL, or the connection and destination of a broker message. */
+function addressOf(part: Message): string {
+  const { headers: _, ...others } = part
+  return urlOf(part) ?? JSON.stringify(others)
 }
 
-function originOf(part: unknown): string {
-  const { url, connection } = part as Message
-  if (typeof url !== 'string') return `connection ${String(connection)}`
-  return URL.parse(url)?.origin ?? url
+function originOf(part: Message): string {
+  const url = urlOf(part)
+  if (url === undefined) return `connection ${String(part['connection'])}`
+  return URL.parse(withoutSchemePrefix(url))?.origin ?? url
 }
 
-/** Maps the value of every secret header, at any depth. */
-function mapSecretHeaders<Part>(part: Part, path: readonly string[], change: Change): Part {
+/** Changes the URL first, so that headers are matched by the whole URL, with its secrets. */
+function changeValues(holder: Holder, changes: Changes): Message {
+  const part: Record<string, unknown> = { ...holder.part }
+  for (const field of urlFields) {
+    const url = part[field]
+    if (isString(url)) part[field] = changes.url(url, holder, field)
+  }
+  const { headers } = part
+  if (!isMessage(headers)) return part
+  const entries = Object.entries(headers).map(([name, value]) => [
+    name,
+    changes.header(name, String(value), { ...holder, part }),
+  ])
+  return { ...part, headers: Object.fromEntries(entries) }
+}
+
+function listHolders(definition: Message | undefined): Holder[] {
+  const holders: Holder[] = []
+  mapHolders(definition, (holder) => {
+    holders.push(holder)
+    return holder.part
+  })
+  return holders
+}
+
+/** Replaces every holder, at any depth. */
+function mapHolders<Part>(
+  part: Part,
+  change: (holder: Holder) => Message,
+  { path, events }: Omit<Holder, 'part'> = { path: [], events: '' },
+): Part {
   if (!isMessage(part)) return part
-  const isHeaders = path.at(-1) === 'headers'
+  if ('headers' in part || urlOf(part) !== undefined) return change({ part, path, events }) as Part
+  const own = Array.isArray(part['events']) ? part['events'].join() : events
   const entries = Object.entries(part).map(([name, value]): [string, unknown] => {
-    if (!isHeaders) return [name, mapSecretHeaders(value, [...path, name], change)]
-    return [name, isSecretName(name) ? change(String(value), [...path, name]) : value]
+    // A label may be named "url".
+    if (mapFields.has(name)) return [name, value]
+    return [name, mapHolders(value, change, { path: [...path, name], events: own })]
   })
   if (Array.isArray(part)) return entries.map(([, value]) => value) as Part
   return Object.fromEntries(entries) as Part

@@ -44,7 +44,11 @@ export class EventService {
     v.check()
     if (this.watchers >= eventLimits.watchersMax) throw tooManyStreams('watchersMax')
     const { types, includeTask } = request
-    const wanted = compileEventFilter({ namespace, types, filter, includeTask })
+    const permitted = {
+      ...filter,
+      ...(call.isRedacted && filter.errorContains && { searchesRedacted: true }),
+    }
+    const wanted = compileEventFilter({ namespace, types, filter: permitted, includeTask })
     this.watchers += 1
     try {
       await new EventWatch(this.context, call, wanted).run(positions)

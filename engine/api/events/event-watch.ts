@@ -35,7 +35,11 @@ type WatchResponse = Output<'WatchEventsResponse'>
 export type WatchCall = Pick<
   ServerWritableStream<WatchRequest, WatchResponse>,
   'write' | 'end' | 'once' | 'cancelled'
-> & { readonly request: WatchRequest }
+> & {
+  readonly request: WatchRequest
+  /** Access control sets this if the caller is only a viewer. */
+  readonly isRedacted?: boolean
+}
 
 /** Serves one WatchEvents call, with one read loop per shard and a single writer. */
 export class EventWatch {

@@ -11,6 +11,7 @@ import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { sampleLimits } from '#engine/shard/stats/failure-samples'
+import { redactText } from '#engine/kernel/redaction'
 import { namespaceOf } from '#machine'
 import { apiLimits } from '#proto'
 import { callerHasRole } from '../access/guard.ts'
@@ -163,7 +164,9 @@ function toWire(
   const { namespace, sample } = problem
   const words = problem.words()
   const { error = '', response = '' } = sample ?? {}
-  const showsResponse = response.trim() !== '' && hasRole(call, 'ROLE_EDITOR', namespace)
+  // A list of all namespaces is not redacted as a whole, because the role differs among them.
+  const whole = response.trim() === '' ? error : `${error}: ${response}`
+  const shown = hasRole(call, 'ROLE_EDITOR', namespace) ? whole : redactText(error)
   return {
     namespace,
     problemId: problem.id,
@@ -175,7 +178,7 @@ function toWire(
     count: String(problem.count),
     title: words.title,
     detail: words.detail ?? '',
-    error: toSingleLine(showsResponse ? `${error}: ${response}` : error, sampleLimits.wordsMax),
+    error: toSingleLine(shown, sampleLimits.wordsMax),
     sinceTime: toTimestamp(problem.sinceMs ?? 0),
     remedy: words.remedy,
     command: formatCommand(problem, words),

@@ -81,6 +81,24 @@ test('an answer disables its own URL and credential, until somebody enables it (
   assert.equal(await codeOf(service.enable(again, call)), 'RESOURCE_NOT_FOUND')
 })
 
+test('neither the log nor a page token holds the query of a disabled URL', async () => {
+  const { store, context, service } = fixture()
+  const logged: object[] = []
+  const warn = (_: string, fields: object): void => void logged.push(fields)
+  const targets = new DisabledTargets({ store: () => store, clock: context.clock, warn })
+  for (const n of [1, 2]) {
+    targets.disable({ ...at, url: `${url}?token=s3cret-${n}` }, { taskId: 't', reason: '' })
+  }
+  await turn()
+  const list = (pageToken: string): Promise<object> =>
+    service.list(wire('ListDisabledTargetsRequest', { pageSize: 1, pageToken }), call)
+  const first = (await list('')) as { readonly nextPageToken: string }
+  const pages = [first, await list(first.nextPageToken)]
+  assert.equal(new Set(pages.flatMap(listed).map((one) => one.url)).size, 2)
+  assert.equal(logged.length, 2)
+  assert.doesNotMatch(JSON.stringify([logged, first.nextPageToken]), /s3cret/)
+})
+
 test('one is disabled by hand; again it keeps its first reason', async () => {
   const { targets, service } = fixture()
   const disable = (reason: string): Promise<object> =>

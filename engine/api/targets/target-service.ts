@@ -1,6 +1,7 @@
 // TargetService: disables and enables webhook targets, and sets the limits of hosts. Automatic
 // disabling is in catalog/disabled-targets.ts; dispatch/limits enforces the limits.
 
+import { hash } from 'node:crypto'
 import {
   normalizeUrl,
   readTarget,
@@ -87,7 +88,12 @@ function createListOnlyType<Name extends MessageName>(
   message: Name,
 ): ResourceType<MessageOutputs[Name]> {
   const find = findRecord(kind, ({ value }) => apiCodec(message).decode(value))
-  return { kind, message, find, toWire: (one) => one.message, pageTokenOf: (key) => key }
+  return { kind, message, find, toWire: (one) => one.message, pageTokenOf }
+}
+
+/** The key of a disabled target ends with its URL, whose query viewers must not read. */
+function pageTokenOf(key: string): string {
+  return key.replace(/\?.*/s, (query) => `?${hash('sha256', query, 'base64url')}`)
 }
 
 function checkTarget(v: Violations, request: RequestOf<'EnableTarget'>): TargetName {

@@ -102,4 +102,6 @@ test('a redirect says where to, within bounds', () => {
   const text = describeErrorResponse(301, 'FAILED_RETRYABLE', { location })
   assert.match(text, /301.*https:\/\/elsewhere\.example\/x+.*redirects are not followed/)
   assert.ok(text.length < 400)
+  const repeated = describeErrorResponse(308, 'FAILED_RETRYABLE', { location: '/a/?token=s3cret' })
+  assert.match(repeated, /to \/a\/\?\(hidden\): redirects/)
 })

@@ -56,7 +56,8 @@ export function describeErrorResponse(
   if (outcome === 'SUCCEEDED') return ''
   if (status >= 300 && status < 400) {
     const to = firstHeaderValue(headers['location'])
-    const where = to === undefined ? '' : ` to ${to.slice(0, 200)}`
+    // A redirect to HTTPS or to a final slash repeats the query, and this text reaches the log.
+    const where = to === undefined ? '' : ` to ${to.replace(/\?.+/s, '?(hidden)').slice(0, 200)}`
     return `the receiver answered ${status}, a redirect${where}: redirects are not followed`
   }
   if (status === 410) return 'the receiver answered 410: it is gone for good'

@@ -2,6 +2,7 @@
 // against it.
 
 import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
+import { redactText } from '#engine/kernel/redaction'
 import {
   ancestorsOf,
   hasEnded,
@@ -77,6 +78,8 @@ export interface TaskFilter {
    * responses.
    */
   readonly searchesResponse?: boolean
+  /** If true, `errorContains` searches the error as viewers see it. */
+  readonly searchesRedacted?: boolean
   readonly causeId?: string
   readonly failureKinds?: readonly FailureKind[]
   readonly statuses?: readonly (readonly [first: number, last: number])[]
@@ -188,10 +191,12 @@ function matchesAttempts(filter: TaskFilter, task: TaskRecord): boolean {
   )
 }
 
-function matchesError({ errorContains, searchesResponse }: TaskFilter, task: TaskRecord): boolean {
+function matchesError(filter: TaskFilter, task: TaskRecord): boolean {
+  const { errorContains, searchesResponse, searchesRedacted } = filter
   if (errorContains === undefined) return true
   const wanted = errorContains.toLowerCase()
-  const has = (text = ''): boolean => text.toLowerCase().includes(wanted)
+  const has = (text = ''): boolean =>
+    (searchesRedacted === true ? redactText(text) : text).toLowerCase().includes(wanted)
   const last = lastFailure(task)
   if (has(last?.error) || has(findErrorText(task)) || has(last?.details?.errorType)) return true
   if (searchesResponse !== true || last === undefined) return false

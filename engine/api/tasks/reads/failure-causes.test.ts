@@ -114,16 +114,18 @@ test('FAILURE-1: groups differ by path and response, and a filter selects exactl
   assert.partialDeepStrictEqual(await groupsOf(fixture, false), [{ deadLetterCount: '6' }])
 })
 
-test('a viewer cannot search responses', async (t) => {
+test("a viewer cannot search responses, or a command's output", async (t) => {
   const fixture = await ScheduleFixture.start(t)
   await fail(fixture, 'a', '/x', 'the token is hunter')
+  await fixture.ask('TaskService/CreateTask', { task: { taskId: 'b', target: webhook('/x') } })
+  await attempt(fixture, 'b', { error: 'exit code 3\nhunter' })
   const countAs = async (role: string): Promise<string> => {
     const caller = { actor: 'key/k', grants: [{ role, namespace: 'default' }] }
     const request = { filter: { errorContains: 'hunter' } }
     const call = { caller } as Parameters<ScheduleFixture['ask']>[2]
     return (await fixture.ask<{ count: string }>('TaskService/CountTasks', request, call)).count
   }
-  assert.deepEqual([await countAs('ROLE_VIEWER'), await countAs('ROLE_EDITOR')], ['0', '1'])
+  assert.deepEqual([await countAs('ROLE_VIEWER'), await countAs('ROLE_EDITOR')], ['0', '2'])
 })
 
 test("a handler's errors differ by type; expired tasks are a group of their own", async (t) => {

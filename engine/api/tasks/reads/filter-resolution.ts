@@ -22,8 +22,9 @@ export async function resolveFilter(
   if (filter.payload !== undefined) admitPayloadSearch(namespace, call)
   const parentNumber = await readParentNumber(context, namespace, filter, call)
   // Searching response bodies requires the right to read them, since repeated searches would reveal
-  // a response letter by letter.
+  // a response letter by letter. The same holds for a command's output in an error.
   const searchesResponse = filter.errorContains !== undefined && mayReadResults(call, namespace)
+  const searchesRedacted = filter.errorContains !== undefined && !searchesResponse
   const seeksHandler = await isHandler(context, namespace, filter, call)
   return {
     // Descendants have no index, so use their common id prefix to limit the scan.
@@ -31,6 +32,7 @@ export async function resolveFilter(
     ...filter,
     ...(parentNumber !== undefined && { parentNumber }),
     ...(searchesResponse && { searchesResponse }),
+    ...(searchesRedacted && { searchesRedacted }),
     ...(seeksHandler && { seeksHandler }),
     ...(filter.overdueByMs !== undefined && { askedAtMs: context.clock.wallMs() }),
   }
