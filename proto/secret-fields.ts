@@ -55,7 +55,7 @@ export const secretRows = {
     allowedHosts: {
       flag: '--allow-host <host>', help: 'send the credential only to this host', syntax: 'words',
       label: 'Send only to', hint: 'api.example.com, *.example.org',
-      note: 'Without hosts, any editor can have it sent to their own server and read it there.',
+      note: 'Required, except for a client certificate or AWS.',
     },
     description,
     etag,

@@ -73,7 +73,10 @@ const samples: Readonly<Record<string, readonly [collection: string, settings: J
   ],
   Namespace: ['/namespaces', { quotas: { maxQueues: 9, maxSchedules: '8' }, retention, labels }],
   Calendar: ['calendars', { description, days: [{ date: '2030-01-01' }], weekdays: [6, 7] }],
-  Credential: ['credentials', { description, basic: { username: 'u', password: 'p' } }],
+  Credential: [
+    'credentials',
+    { description, basic: { username: 'u', password: 'p' }, allowedHosts: ['a.test'] },
+  ],
   Connection: [
     'connections',
     { description, kind: 'REDIS', addresses: ['127.0.0.1:9'], options: { db: '1' } },

@@ -42,8 +42,6 @@ test('the secret part of a credential comes from a file or stdin, and is not pri
   assert.deepEqual(credential['basic'], { username: 'me', password: 'hidden' })
   assert.deepEqual(credential['allowedHosts'], ['*.example.com'])
   assert.equal(ran.stderr, '')
-  const anywhere = await run(['credential', 'create', 'mail', '--bearer'], { input: 'hidden\n' })
-  assert.match(anywhere.stderr, /sent to any host; .* --allow-host/)
   const missing = await run(['credential', 'create', 'a', '--bearer', '--secret-file', '/none'])
   assert.equal(missing.code, exitCodes.usage)
   assert.match(missing.stderr, /\/none cannot be read/)

@@ -24,25 +24,18 @@ const kindOptions = {
 
 export const credentialCommands = [
   standard.create({
-    examples: ['credential create api --bearer < token.txt'],
+    examples: ['credential create api --bearer --allow-host api.example.com < token.txt'],
     options: kindOptions,
     read(options) {
       if (findKind(options) !== undefined) return readCredential(options)
       const why = `the kinds are --${credentialKinds.join(', --')}`
       throw new UsageError('a credential needs a kind', why, 'give one of them')
     },
-    advise({ allowHost, awsNodeRole }, namespace, id) {
-      if (allowHost !== undefined || awsNodeRole === true) return undefined
-      return (
-        `note: anyone who can create tasks in namespace ${namespace} can have this sent to any ` +
-        `host; restrict it with: schedctl credential update ${id} --allow-host api.example.com`
-      )
-    },
   }),
   standard.update({
     options: kindOptions,
     sampleOption: '--basic',
-    sampleClear: 'allow-host',
+    sampleClear: 'description',
     read: readCredential,
   }),
   standard.get({ summary: 'show a credential, without its secret' }),

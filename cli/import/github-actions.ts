@@ -23,7 +23,7 @@ export function importGithubActions(text: string, options: ImportOptions): Impor
   const { repository = '', fileName, ref = 'main', credential = 'github' } = options
   const { apiUrl = 'https://api.github.com' } = options
   const notes = [
-    `Put a token that may write Actions into: schedctl credential create ${credential} --bearer …`,
+    `Put a token that may write Actions into: schedctl credential create ${credential} --bearer --allow-host ${URL.parse(apiUrl)?.hostname} …`,
     `Workflows run on the branch ${ref}. If that is not the default branch, name it with --ref.`,
     "A run is COMPLETED once GitHub has accepted it, whatever the workflow's result.",
     'A failed call is not repeated, because that could start the workflow twice.',

@@ -32,7 +32,7 @@ export function importVercel(text: string, options: ImportOptions): Imported {
     }),
   )
   const notes = [
-    `Put CRON_SECRET into the credential: schedctl credential create ${credential} --bearer …`,
+    `Put CRON_SECRET into the credential: schedctl credential create ${credential} --bearer --allow-host ${site.hostname} …`,
     'Requests have the User-Agent of schedd, not vercel-cron. Redirects are failures.',
     'Deployment Protection and the firewall treat them as any request from outside.',
     'Runs start in their minute; on the Hobby plan they started at any time within the hour.',

@@ -163,7 +163,13 @@ const requests: Readonly<Record<string, object | string>> = {
 
   CreateWebhookSecret: { secretId: 'default' },
   RotateWebhookSecret: { overlap: '48h' },
-  CreateCredential: { credential: { credentialId: 'api', bearer: { token: 'TOKEN' } } },
+  CreateCredential: {
+    credential: {
+      credentialId: 'api',
+      bearer: { token: 'TOKEN' },
+      allowedHosts: ['api.example.com'],
+    },
+  },
   UpdateCredential: { credential: { description: 'billing API' }, updateMask: 'description' },
 
   DisableTarget: { url, reason: 'retired' },

@@ -1415,7 +1415,10 @@ export interface CredentialSettings {
   readonly header?: HeaderCredentialInput
   /** A credentials file of NATS. */
   readonly nats?: NatsCredentialInput
-  /** Hosts it may be sent to; `*.example.com` is allowed. Empty means any. At most 64. */
+  /**
+   * Hosts it may be sent to; `*.example.com` is allowed. At most 64. Empty means any, which is
+   * refused except for `tls`, `aws`, and a stored credential that has no hosts.
+   */
   readonly allowedHosts?: string[]
 }
 
@@ -3423,7 +3426,10 @@ export interface CredentialFields {
   readonly credentialId: string
   /** A human-readable description. At most 1024 characters. */
   readonly description: string
-  /** Hosts it may be sent to; `*.example.com` is allowed. Empty means any. At most 64. */
+  /**
+   * Hosts it may be sent to; `*.example.com` is allowed. At most 64. Empty means any, which is
+   * refused except for `tls`, `aws`, and a stored credential that has no hosts.
+   */
   readonly allowedHosts: readonly string[]
   /** A token that changes with every update, for optimistic locking. */
   readonly etag: string

@@ -90,7 +90,7 @@ test('a webhook is signed, and carries its credential', async (t) => {
   const f = await NotificationFixture.start(t)
   const key = Buffer.alloc(32, 1)
   await f.ask('SecretService/CreateWebhookSecret', { secret: `whsec_${key.toString('base64')}` })
-  const credential = { credentialId: 'api', bearer: { token: hush } }
+  const credential = { credentialId: 'api', bearer: { token: hush }, allowedHosts: ['127.0.0.1'] }
   await f.ask('SecretService/CreateCredential', { credential })
   await f.addChannel({
     channelId: 'c',

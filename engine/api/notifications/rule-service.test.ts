@@ -101,7 +101,7 @@ test('a rule warns while its channel lacks a secret, which then cannot be delete
     'channel signed cannot send: there is no credential api',
   ])
   await f.ask('SecretService/CreateWebhookSecret', { secretId: 'alerts' })
-  const credential = { credentialId: 'api', bearer: { token: 'abc' } }
+  const credential = { credentialId: 'api', bearer: { token: 'abc' }, allowedHosts: ['127.0.0.1'] }
   await f.ask('SecretService/CreateCredential', { credential })
   assert.deepEqual(await warnings(), [])
   const deleteSecret = () => f.ask('SecretService/DeleteWebhookSecret', { secretId: 'alerts' })

@@ -1,7 +1,6 @@
 // Validation of retry, rate, retention and dead-letter policies (sched/v1/policy.proto).
 // It checks ranges and fills in no defaults: a task inherits unset fields one by one.
 
-import { hostPattern } from '#engine/kernel/addresses'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireRetryPolicy, WireRetryRule } from '#engine/kernel/wire-types'
@@ -50,10 +49,13 @@ export function checkText({ v, field }: FieldPath, value: string | undefined, ma
 const hostCharsMax = 253
 /** Matches a host name, or a wildcard such as `*.example.com`. */
 
+/** A URL may also have an IPv6 address in brackets, a final dot, or the underscore of a container. */
+const allowedHostPattern = /^(?:(?:\*\.)?\w[\w-]*(?:\.\w[\w-]*)*\.?|\[[\da-f:]+\])$/i
+
 export function checkHosts({ v, field }: FieldPath, hosts: readonly string[], max: number): void {
   if (hosts.length > max) v.add(field, `has more than ${max} hosts`)
   for (const [position, host] of hosts.entries()) {
-    if (host.length <= hostCharsMax && hostPattern.test(host)) continue
+    if (host.length <= hostCharsMax && allowedHostPattern.test(host)) continue
     v.add(`${field}[${position}]`, `"${host}" is not a host, nor *. and a domain`)
   }
 }

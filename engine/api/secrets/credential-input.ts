@@ -114,7 +114,21 @@ function checkAwsRole(aws: Part<'aws'>, { at }: FieldChecks): void {
   }
 }
 
-export function checkCredential(v: Violations, credential: CredentialMessage): void {
+/** Whether any editor could have the secret sent to their own server, and read it there. */
+function goesToAnyHost(credential: CredentialMessage): boolean {
+  // A client certificate and an AWS key only sign, so the receiver never gets their secret.
+  const sendsSecret = credentialKinds.some(
+    (one) => credential[one] && one !== 'tls' && one !== 'aws',
+  )
+  return sendsSecret && credential.allowedHosts.length === 0
+}
+
+/** A `stored` credential that goes to any host may stay so, or it could not be rotated. */
+export function checkCredential(
+  v: Violations,
+  credential: CredentialMessage,
+  stored?: CredentialMessage,
+): void {
   const at = (field: string): FieldPath => ({ v, field: `credential.${field}` })
   checkText(at('description'), credential.description, apiLimits.descriptionCharsMax)
   checkHosts(at('allowed_hosts'), credential.allowedHosts, allowedHostsMax)
@@ -129,6 +143,13 @@ export function checkCredential(v: Violations, credential: CredentialMessage): v
       else checkText(at(`${kind}.${name}`), value, max)
     },
   })
+  if (goesToAnyHost(credential) && !(stored && goesToAnyHost(stored))) {
+    refuse(
+      at('allowed_hosts'),
+      `is required for the kind ${kind}, because any editor could otherwise have it sent to ` +
+        'their own server: name its receivers, as in --allow-host api.example.com',
+    )
+  }
 }
 
 /** Returns when a TLS client certificate expires, or 0 for other kinds of credential. */

@@ -8,9 +8,12 @@ import {
   decodePublicCredential,
   withoutMaterial,
 } from '#engine/catalog/secrets/secret-records'
+import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Methods } from '../request/methods.ts'
+import { refresh } from '../request/resource-calls.ts'
 import {
+  checkName,
   createResource,
   deleteResource,
   type EditableType,
@@ -71,9 +74,18 @@ function withoutReplacedKey(merged: Aws, changes: Aws, before: CredentialMessage
 }
 
 export const credentialMethods: Methods<'SecretService', SecretContext> = {
-  CreateCredential: async (...args) => ({
-    credential: (await createResource(credentials, ...args)).resource,
-  }),
+  async CreateCredential(context, request, call) {
+    // A deployment may create its credentials every time, and ignore that they exist. If one was
+    // stored without hosts, it must still get that answer instead of a refusal.
+    await refresh(context, call)
+    const name = checkName(new Violations(), 'credential', request.credential ?? {})
+    const stored = credentials.find(context, name)?.message
+    const type: typeof credentials = {
+      ...credentials,
+      check: (v, next) => checkCredential(v, next, stored),
+    }
+    return { credential: (await createResource(type, context, request, call)).resource }
+  },
   GetCredential: async (...args) => ({ credential: await getResource(credentials, ...args) }),
   ListCredentials: listMethod(credentials, 'credentials'),
   UpdateCredential: async (...args) => ({ credential: await updateResource(credentials, ...args) }),

@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { Keyring } from '#engine/catalog/secrets/keyring'
+import { encodeCredential } from '#engine/catalog/secrets/secret-records'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -137,9 +138,11 @@ test('a secret that is none is refused without repeating it', async () => {
   assert.ok(!error.message.includes('c2hvcnQ'))
 })
 
+const allowedHosts = ['api.example.com']
+
 test('without a key file nothing is made, and the setting is named', async () => {
   const { secrets, credentials } = services({ hasKey: false })
-  const bearer = { credentialId: 'b', bearer: { token: 't' } }
+  const bearer = { credentialId: 'b', bearer: { token: 't' }, allowedHosts }
   const made = [
     secrets.create(wire('CreateWebhookSecretRequest', {}), call),
     credentials.create(wire('CreateCredentialRequest', { credential: bearer }), call),
@@ -152,7 +155,11 @@ const credentialOf = (answer: object): MessageOutputs['Credential'] =>
 
 test('a partial update keeps the material that it does not name, and shows none', async () => {
   const { credentials, source } = services()
-  const credential = { credentialId: 'mail', basic: { username: 'me', password: 'hidden' } }
+  const credential = {
+    credentialId: 'mail',
+    basic: { username: 'me', password: 'hidden' },
+    allowedHosts,
+  }
   const request = wire('CreateCredentialRequest', { credential })
   const made = credentialOf(await credentials.create(request, call))
   assert.deepEqual(made.basic, { username: 'me', password: '' })
@@ -185,7 +192,7 @@ test('session tokens and NATS files are neither shown nor stored in the clear', 
   const { credentials, store } = services()
   const kinds = { aws: { ...awsKey, sessionToken: 'hidden' }, nats: { credentials: seed } }
   for (const [kind, material] of Object.entries(kinds)) {
-    const credential = { credentialId: kind, [kind]: material }
+    const credential = { credentialId: kind, [kind]: material, allowedHosts }
     const made = await credentials.create(wire('CreateCredentialRequest', { credential }), call)
     const stored = Buffer.from(store.table.get('credential', `default/${kind}`)?.value ?? [])
     assert.doesNotMatch(JSON.stringify(made) + stored.toString(), /hidden/i)
@@ -244,6 +251,56 @@ test('each kind is checked by its own rules', async () => {
   }
 })
 
+test('a credential that sends its secret names its hosts, and keeps them', async () => {
+  const { credentials } = services()
+  const create = (credential: object): Promise<object> =>
+    credentials.create(wire('CreateCredentialRequest', { credential }), call)
+  const update = (credential: object, path: string): Promise<object> => {
+    const request = { credential, updateMask: { paths: [path] } }
+    return credentials.update(wire('UpdateCredentialRequest', request), call)
+  }
+  const assertRefused = async (write: Promise<object>): Promise<void> => {
+    const fields = (await refusalOf(write)).violations.map(({ field }) => field)
+    assert.deepEqual(fields, ['credential.allowed_hosts'])
+  }
+  await create({ credentialId: 'signs', aws: awsKey })
+  const kinds = {
+    bearer: { token: 't' },
+    basic: { username: 'u', password: 'p' },
+    header: { name: 'x-key', value: 'v' },
+    oauth: { tokenUrl: 'https://a.test/', clientId: 'c', clientSecret: 's' },
+    nats: { credentials: seed },
+  }
+  for (const [kind, material] of Object.entries(kinds)) {
+    const credential = { credentialId: kind, [kind]: material }
+    await assertRefused(create(credential))
+    await assertRefused(update({ ...credential, credentialId: 'signs' }, kind))
+    await create({ ...credential, allowedHosts: ['my_app', '[::1]', 'a.svc.', '*.a.test'] })
+    await update(credential, kind)
+    await assertRefused(update(credential, 'allowed_hosts'))
+  }
+})
+
+test('a credential that was stored without hosts can be rotated and declared again', async () => {
+  const { store, clock } = services()
+  const { range: random } = createPrng(7)
+  const read = (): string => Buffer.alloc(32).toString('base64')
+  const keyring = new Keyring({ keyFile: 'key', oldKeyFiles: [] }, read, random)
+  const context = { store, view: new ResourceView(store), clock, random, keyring }
+  const credentials = bindMethods(credentialMethods, context)
+  const credential = { credentialId: 'old', bearer: { token: 't' } }
+  const value = encodeCredential(keyring, 'default/old', wire('Credential', credential))
+  const changes = [{ kind: 'credential', key: 'default/old', expected: 'absent', value }] as const
+  await store.change({ changes, requestHash: 0, atMs: 1 })
+  const again = credentials.create(wire('CreateCredentialRequest', { credential }), call)
+  assert.equal((await refusalOf(again)).code, 'RESOURCE_EXISTS')
+  const rotated = { credential: { ...credential, bearer: { token: 'new' } } }
+  await credentials.update(wire('UpdateCredentialRequest', rotated), call)
+  const source = new StoredSecrets({ keyring, clock, table: () => store.table })
+  const material = { type: 'bearer', token: 'new' }
+  assert.deepEqual(source.credential('default', 'old'), { allowedHosts: [], material })
+})
+
 test('re-encryption under the current key makes the old key unnecessary', async () => {
   const { store, clock } = services()
   const { range: random } = createPrng(6)
@@ -252,7 +309,7 @@ test('re-encryption under the current key makes the old key unnecessary', async 
     const keyring = new Keyring({ keyFile, oldKeyFiles }, read, random)
     return { store, view: new ResourceView(store), clock, random, keyring }
   }
-  const credential = { credentialId: 'b', bearer: { token: 't' } }
+  const credential = { credentialId: 'b', bearer: { token: 't' }, allowedHosts }
   const before = contextOf('old')
   await bindMethods(webhookSecretMethods, before).create(
     wire('CreateWebhookSecretRequest', {}),

@@ -85,7 +85,9 @@ function explainUnusableCredential(
  */
 export function matchesHostPattern(host: string, allowed: string): boolean {
   const name = allowed.toLowerCase()
-  return name.startsWith('*.') ? host.endsWith(name.slice(1)) : host === name
+  if (name.startsWith('*.')) return host.endsWith(name.slice(1))
+  // A broker's IPv6 address comes without its brackets.
+  return host === name || (name.startsWith('[') && host === name.slice(1, -1))
 }
 
 /**

@@ -167,7 +167,12 @@ async function secrets(all: Setting): Promise<void> {
   const role = { Name: 'role', Kind: 'aws', "Use the node's role": true, Region: 'eu-west-1' }
   await createTwins(all, { ...place, entries: role })
   const seed = 'SU'.padEnd(58, 'A')
-  const entries = { Name: 'bus', Kind: 'nats', 'Credentials or NKey seed': seed }
+  const entries = {
+    Name: 'bus',
+    Kind: 'nats',
+    'Credentials or NKey seed': seed,
+    'Send only to': '127.0.0.1',
+  }
   await createTwins(all, { ...place, entries, files: { 'user.creds': seed } })
 }
 

@@ -39,12 +39,16 @@ export function listLevel12Resources(suffix: string): readonly Step[] {
   const conditions = { lowDisks: { onlyFull: true }, failingBackups: { minFailures: 3 } }
   // The rule is disabled, because its alerts would depend on the machine that runs the test.
   const rule = { ruleId: `disks-${suffix}`, channels: [`team-${suffix}`], disabled: true }
+  const allowedHosts = [receiverHost]
   return [
     makeCredential(`session-${suffix}`, { aws: { ...key, sessionToken: 'made-up-token' } }),
     // No connection names this credential, so the node never looks for the machine's role.
     makeCredential(`role-${suffix}`, { aws: { ...role, nodeRole: true } }),
-    makeCredential(`nats-${suffix}`, { nats: { credentials: 'SU'.padEnd(58, 'MADEUP') } }),
-    makeCredential(`token-${suffix}`, { bearer: { token: 'made-up-token' } }),
+    makeCredential(`nats-${suffix}`, {
+      nats: { credentials: 'SU'.padEnd(58, 'MADEUP') },
+      allowedHosts,
+    }),
+    makeCredential(`token-${suffix}`, { bearer: { token: 'made-up-token' }, allowedHosts }),
     makeKafka(`msk-${suffix}`, `session-${suffix}`, { mechanism: 'AWS_MSK_IAM' }),
     makeKafka(`cloud-${suffix}`, `token-${suffix}`, { extensions: 'logicalCluster=one' }),
     post('notificationChannels', { channel: { channelId: `team-${suffix}`, ...webhook('ok') } }),

@@ -115,10 +115,14 @@ const credential = (credentialId: string, kind: object): Step => ({
   body: { credential: { credentialId, description: `${credentialId}, made up`, ...kind } },
 })
 
+const allowedHosts = [receiverHost]
 const credentials: readonly Step[] = [
-  credential('bearer', { bearer: { token: 'made-up-token' }, allowedHosts: [receiverHost] }),
-  credential('basic', { basic: { username: 'tester', password: 'made-up-password' } }),
-  credential('header', { header: { name: 'x-api-key', value: 'made-up-value' } }),
+  credential('bearer', { bearer: { token: 'made-up-token' }, allowedHosts }),
+  credential('basic', {
+    basic: { username: 'tester', password: 'made-up-password' },
+    allowedHosts,
+  }),
+  credential('header', { header: { name: 'x-api-key', value: 'made-up-value' }, allowedHosts }),
   credential('oauth', {
     oauth: {
       tokenUrl: 'https://login.example.com/token',
@@ -127,6 +131,7 @@ const credentials: readonly Step[] = [
       scopes: ['orders.write'],
       audience: 'orders',
     },
+    allowedHosts,
   }),
   credential('aws', {
     aws: { accessKeyId: 'tester', secretAccessKey: 'made-up-key', region: 'eu-central-1' },
