@@ -131,6 +131,24 @@ test('references to missing secrets and credentials cause warnings', async (t) =
   assert.match(change?.warnings.join() ?? '', /secret "sign".*credential "shop"/)
 })
 
+test('no export or diff has the secret of a query, and applying one changes nothing', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const url = 'http://127.0.0.1:9/hook?n=1&code=s3cret'
+  const webhook = { url, headers: { 'x-functions-key': 's3cret' } }
+  const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target: { webhook: { url } } }]
+  const given = [
+    { calendar: { calendarId: 'c', icsUrl: url } },
+    schedule('s', daily, { taskTemplate: { target: { webhook }, callbacks } }),
+  ]
+  const created = await apply(fixture, given)
+  const exported = await exportAllPages(fixture)
+  assert.doesNotMatch(JSON.stringify([created, exported]), /s3cret/)
+  assert.deepEqual(summarizeChanges(await apply(fixture, exported)).sort(), ['c NONE', 's NONE'])
+  assert.deepEqual(summarizeChanges(await apply(fixture, given)), ['c NONE', 's NONE'])
+  const elsewhere = await ScheduleFixture.start(t)
+  assert.equal((await collectInvalidFields(apply(elsewhere, exported))).length, 4)
+})
+
 test('secret headers are not exported, and stay where they are', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const of = (authorization: string) => {
