@@ -113,6 +113,8 @@ type Worker struct {
 	// A stopping worker ends these stages in order. It stops leasing tasks, ends the handlers'
 	// contexts, stops waiting for the handlers, and finally stops sending reports.
 	leasing, handling, waiting, reporting stage
+	// polling is the stage of the poll in flight, which ends with reporting at the latest.
+	polling stage
 }
 
 // stage is the context of one of the worker's activities. Calling end stops that activity.
@@ -185,6 +187,7 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 		stalled: make(chan struct{}, config.Concurrency),
 		outage:  &outage{}, suspects: &suspects{}, runsBatches: len(config.Batches) > 0,
 		leasing: newStage(), handling: newStage(), waiting: newStage(), reporting: newStage(),
+		polling: newStage(),
 	}, nil
 }
 
@@ -200,6 +203,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	defer surviveBrokenOutput()()
 	defer w.reporting.end(nil)
+	context.AfterFunc(w.reporting, func() { w.polling.end(nil) })
 	defer context.AfterFunc(ctx, func() {
 		if count := w.runningCount.Load(); count > 0 {
 			const message = "schedd worker is stopping: its running jobs are handed back unless they end in time"
@@ -230,6 +234,11 @@ func (w *Worker) Shutdown(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 	}
+	// A task that is handed back is due at once, and a node that has not noticed a hang-up yet would
+	// lease it to our own poll. So that poll stays open, and releases what it gets.
+	if w.runningCount.Load() == 0 {
+		w.polling.end(nil)
+	}
 	w.handling.end(ErrWorkerStopped)
 	sleep(w.reporting, abortGrace)
 	w.waiting.end(nil)
@@ -245,7 +254,7 @@ func (w *Worker) leaseLoop(values context.Context) error {
 		if count == 0 {
 			return nil
 		}
-		assignments, sentAt, err := w.lease(w.handling, poll{count, leaseWait, newRequestID(), isFirst})
+		assignments, sentAt, err := w.lease(w.polling, poll{count, leaseWait, newRequestID(), isFirst})
 		if err != nil {
 			return err
 		}

@@ -205,6 +205,50 @@ func TestAnOutageIsReportedOnce(t *testing.T) {
 	equal(t, reportCount.Load(), 2)
 }
 
+// A node may give the task that a stopping worker hands back to that worker's own poll, because it
+// has not yet noticed that the worker has hung up.
+func TestAStoppingWorkerReleasesWhatItsLastPollGets(t *testing.T) {
+	t.Parallel()
+	var pollCount atomic.Int32
+	var isReleased atomic.Bool
+	begun, polling, handedBack := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := `{}`
+		switch _, verb, _ := strings.Cut(r.URL.Path, ":"); verb {
+		case "lease":
+			token := pollCount.Add(1)
+			if token == 2 {
+				close(polling)
+				<-handedBack
+			}
+			const format = `{"assignments": [{"task": {"taskId": "a", "attemptTimeout": "60s"}, "attempt": {"leaseToken": "%d"}}]}`
+			answer = fmt.Sprintf(format, token)
+		case "fail":
+			close(handedBack)
+		case "release":
+			isReleased.Store(true)
+		}
+		_, _ = w.Write([]byte(answer))
+	}))
+	defer server.Close()
+	worker := must(must(NewClient(Config{Endpoints: []string{server.URL}})).NewWorker(WorkerConfig{
+		Handlers: map[string]Handler{"*": func(ctx context.Context, _ *Job) (any, error) {
+			close(begun)
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}},
+		StopTimeout: time.Millisecond,
+	}))
+	ctx, stop := context.WithCancel(t.Context())
+	go func() {
+		<-begun
+		<-polling
+		stop()
+	}()
+	check(t, worker.Run(ctx), nil)
+	equal(t, isReleased.Load(), true)
+}
+
 func TestANodeThatStaysDownIsReportedOnce(t *testing.T) {
 	down, up := "http://down.invalid", "http://up.invalid"
 	client, state := must(NewClient(Config{Endpoints: []string{down, up}})), &outage{}
