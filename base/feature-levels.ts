@@ -163,6 +163,14 @@ export const rulesSince = {
   schedulesRememberOccurrences: 17,
   /** A job whose process has died may have begun a step, so its timeouts stay (SIGNAL-4). */
   crashesMayHideSteps: 17,
+  /** The first lost lease is free even if the task ran alone, or on a node (ATTEMPT-8). */
+  firstLossesAreFree: 17,
+  /** A lease keeps its own timeout through an update of its task (ATTEMPT-5). */
+  leasesKeepTimeouts: 17,
+  /** A handler that outlasts the default timeout is awaited for a day, and not retried (LEASE-12). */
+  defaultTimeoutsNeverOverlap: 17,
+  /** A repeated deletion of a schedule names a run that it left, even if it cancelled none. */
+  removalsRememberRuns: 17,
   /** A run that a pause skips or lets expire has no MISSED callback (CALLBACK-4). */
   pausesCallNoHandler: 17,
   /** An update of a schedule's runs gives manual and backfilled ones its payload and target. */

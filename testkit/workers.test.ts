@@ -97,7 +97,7 @@ describe('workers of a test cluster', () => {
       begun.resolve()
       return copyCount === 1 ? new Promise(() => {}) : mayEnd.promise
     }
-    const mailing = job('mailing', { run })
+    const mailing = job('mailing', { timeout: '20s', run })
     const logged: string[] = []
     const quiet = {
       log: (_: string, line: string) => void logged.push(line),
@@ -107,24 +107,50 @@ describe('workers of a test cluster', () => {
     await schedd.work(application({ name: 'shop', jobs: [mailing] }), quiet)
     const handle = await mailing.enqueue()
     await begun.promise
-    const describeProblem = async (): Promise<string> => {
-      for await (const { kind, severity, title, detail } of client.problems.all())
-        if (kind === 'OVERRUN') return `${severity}: ${title}. ${detail}`
-      return ''
-    }
+    const describeProblem = (): Promise<string> => describeOverrun(client)
     await clock.advance('1m')
-    assert.match(await describeProblem(), /^WARNING: job mailing \(30 seconds\) .* 5 minutes after/)
+    assert.match(await describeProblem(), /^WARNING: job mailing \(20 seconds\) .* 5 minutes after/)
     await clock.advance('25m')
     assert.match(await describeProblem(), /^ERROR: .* waits up to 30 minutes/)
     assert.equal(copyCount, 2)
-    assert.match(logged.join(), /outlasted its timeout. The job mailing may take 30 s.* raise /)
+    assert.match(logged.join(), /outlasted its timeout. The job mailing may take 20 s.* raise /)
     const attempts = JSON.stringify(await client.listAttempts(handle.id))
-    assert.match(attempts, /job mailing may take 30 s; raise its timeout/)
+    assert.match(attempts, /job mailing may take 20 s; raise its timeout/)
     mayEnd.resolve()
     await handle.result()
     // A list that was made while the clock jumped seems to have been slow, and is reused for 5 s.
     await clock.advance('6s')
     assert.match(await describeProblem(), /^WARNING: .* has succeeded all the same/)
+  })
+
+  it('never run a job without a timeout beside itself, whatever timeout it gets later', async (t) => {
+    const { schedd, client, clock } = await startShardedCluster(t, { attemptWait: '20ms' })
+    const [begun, mayEnd] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    let copyCount = 0
+    const run = (): Promise<void> => {
+      copyCount += 1
+      begun.resolve()
+      return mayEnd.promise
+    }
+    const mailing = job('mailing', { run })
+    const quiet = { log() {}, onError() {}, stopTimeout: 0 }
+    await schedd.work(application({ name: 'shop', jobs: [mailing] }), quiet)
+    const handle = await mailing.enqueue()
+    await begun.promise
+    await clock.advance('1m')
+    await client.updateTask(handle.id, { attemptTimeoutMs: hourMs })
+    await clock.advance('10m')
+    assert.match(
+      await describeOverrun(client),
+      /^WARNING: job mailing \(30 seconds\) .* dead letter/,
+    )
+    await clock.advance('25m')
+    assert.match(await describeOverrun(client), /^ERROR: /)
+    mayEnd.resolve()
+    await handle.result()
+    await clock.advance('6s')
+    assert.match(await describeOverrun(client), /\(30 seconds\) .* never read its abort signal/)
+    assert.equal(copyCount, 1)
   })
 
   it('fail a generator function for good, but not one that returns a generator', async (t) => {
@@ -198,6 +224,12 @@ describe('workers of a test cluster', () => {
     assert.deepEqual(answer.assignments, [])
   })
 })
+
+async function describeOverrun(client: SchedulerClient): Promise<string> {
+  for await (const { kind, severity, title, detail } of client.problems.all())
+    if (kind === 'OVERRUN') return `${severity}: ${title}. ${detail}`
+  return ''
+}
 
 async function pollOnce(client: SchedulerClient): Promise<boolean> {
   const { assignments } = await client.call('LeaseTasks', { ...polling, wait: { seconds: 5 } })

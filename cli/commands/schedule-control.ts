@@ -133,6 +133,7 @@ export const scheduleControlCommands = [
         const cancelled = cancelTasks ? `; ${response.cancelledCount} tasks cancelled` : ''
         out.line(`schedule/${scheduleId} deleted${cancelled}`)
         noteInFlight(out, response, 'is being aborted')
+        for (const id of response.runningTaskIds) out.note(`run ${id} may still do its work`)
       }
     },
   }),

@@ -18,6 +18,7 @@ import {
   workDefinition,
 } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
+import { apiLimits } from '#proto'
 import { limits, type TaskDefinition, type TaskRecord } from '#machine'
 import { type Handler, serve } from '#engine/api/request/methods'
 import { explain } from '#engine/api/tasks/reads/task-explain'
@@ -337,7 +338,7 @@ async function startSlowJob(t: TestContext, level = Infinity, own: Partial<TaskD
   const begin = async () => {
     await shard.pass(2_000)
     const report = await shard.lease({ reportsTimeouts: true, leaseTtl: seconds(43_200) })
-    await shard.pass(5_000)
+    await shard.pass(settings.attemptTimeoutMs)
     return report
   }
   /** Returns the minutes for which the task waits for its handler from now on. */
@@ -431,6 +432,43 @@ test('LEASE-11: a grown wait ends with its reason, and outlasts a failover', asy
       `${expected.split(':')[0]}: ${await job.measureWait()} ${job.task('a').state}`,
       expected,
     )
+  }
+})
+
+const unset = { attemptTimeoutMs: apiLimits.attemptTimeoutMsDefault }
+
+test('LEASE-12: after the default timeout, a task waits a day and then gets no retry', async (t) => {
+  const policies: Partial<TaskDefinition>[] = [
+    {},
+    { retry: { ...anyDefinition.retry, maxAttempts: 1 } },
+    { guarantee: 'AT_MOST_ONCE' },
+  ]
+  for (const policy of policies) {
+    const job = await startSlowJob(t, Infinity, { ...unset, ...policy })
+    assert.deepEqual(await job.measureWaits(1), [1_440])
+    assert.deepEqual([job.task('a').state, job.task('a').endReason], ['FAILED', 'OUTCOME_UNKNOWN'])
+  }
+  const older = await startSlowJob(t, 16, unset)
+  assert.deepEqual([await older.measureWaits(1), older.task('a').state], [[5], 'RETRYING'])
+})
+
+test('LEASE-12: a cancel, a failure or a lost worker ends that wait', async (t) => {
+  type Job = Awaited<ReturnType<typeof startSlowJob>>
+  const events: Record<string, (job: Job, report: object) => unknown> = {
+    '5 CANCELLED': (job) => job.cancel('a'),
+    '0 RETRYING TIMED_OUT': (job, report) =>
+      job.ask('FailTask', { report, failed: { message: 'aborted' } }),
+    '0 RETRYING LEASE_EXPIRED': (job) =>
+      propose(job, { type: 'CloseSession', sessionId: job.task('a').lease?.sessionId ?? 0 }),
+  }
+  for (const [expected, happen] of Object.entries(events)) {
+    const job = await startSlowJob(t, Infinity, unset)
+    const report = await job.begin()
+    for (const _ of [1, 2]) await job.pass(limits.overrunMsMax)
+    await happen(job, report)
+    const minutes = await job.measureWait()
+    const { state, attempts } = job.task('a')
+    assert.match(`${minutes} ${state} ${attempts[0]?.outcome}`, new RegExp(`^${expected}`))
   }
 })
 

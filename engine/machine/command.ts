@@ -748,6 +748,8 @@ export type Outcome =
       readonly changedCount?: number
       /** The key of the task that `inFlightAttempt` belongs to, if the command names no task. */
       readonly inFlightTask?: string
+      /** The keys of the runs that RemoveSchedule left unfinished, or cancelled during an attempt. */
+      readonly runningTasks?: readonly string[]
       /** The key of a run whose content DefineSchedule has left in doubt (CONTENT-1). */
       readonly doubtfulTask?: string
       /** The key of a run to which DefineSchedule could not give the new payload. */

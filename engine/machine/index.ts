@@ -40,7 +40,11 @@ export { findTaskAhead, isBlockedByOrder } from './ordering/ordering-rules.ts'
 export { TaskCounts } from './records/counts.ts'
 export { DueCounts, type DueOfQueue } from './records/due-counts.ts'
 export { mix } from './state-hash.ts'
-export { findAttemptDueMs, hasEarlierContent } from './attempts/attempt-facts.ts'
+export {
+  findAttemptDueMs,
+  findAttemptTimeoutMs,
+  hasEarlierContent,
+} from './attempts/attempt-facts.ts'
 export {
   findDecidingAttempt,
   findUncountedSuccess,
@@ -56,6 +60,7 @@ export {
   computeOverrunMsMax,
   countOverrunPeriods,
   findNextOverrunPeriod,
+  neverOverlaps,
 } from './attempts/overruns.ts'
 export { latestLevel } from './level.ts'
 export { limits } from './limits.ts'

@@ -51,6 +51,10 @@ export const limits = {
   leaseGraceMs: 10_000,
   /** A retry that is due just before its maximum age has this long to be dispatched. */
   retryDispatchMs: 2_000,
+  /** The API's default timeout, which counts as one that nobody has set (LEASE-12). */
+  attemptTimeoutMsDefault: 30 * 1_000,
+  /** How long a task waits for a handler that has outlasted that timeout (LEASE-12). */
+  defaultTimeoutOverrunMsMax: 24 * 60 * 60 * 1_000,
   /** How long a task waits for a handler that is still running after its timeout (LEASE-10). */
   overrunMsMax: 5 * 60 * 1_000,
   /** The same wait after one, two and more attempts in a row have outlasted it (LEASE-11). */

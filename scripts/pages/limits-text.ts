@@ -103,7 +103,8 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | what | limit | default |
 |---|---|---|
 | timeout | {attemptTimeoutMsMin} to {attemptTimeoutWorkerMsMax} | {attemptTimeoutMsDefault} |
-| first wait for a handler that outlasts its timeout | {machine/limits#overrunMsMax} | |
+| wait for a handler that outlasts the default timeout | {machine/limits#defaultTimeoutOverrunMsMax} | |
+| first wait for a handler that outlasts any other timeout | {machine/limits#overrunMsMax} | |
 | queues of a worker | {workerQueueCountMax} | |
 | handlers of a worker | {workerHandlerCountMax} | |
 | jobs of an application | {applicationJobCountMax} | |

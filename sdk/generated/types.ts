@@ -4214,7 +4214,10 @@ export type DeadLetterReason =
   | 'TARGET_DISABLED'
   /** The lease was lost in every attempt. */
   | 'LEASE_LOST'
-  /** The outcome was lost and the task may run at most once. */
+  /**
+   * The outcome was lost and the task may run at most once, or its handler outlasted the default
+   * timeout by a day.
+   */
   | 'OUTCOME_UNKNOWN'
   /** Too many of the tasks that it waited for did not succeed. */
   | 'DEPENDENCY_FAILED'
@@ -4333,7 +4336,10 @@ export type EndReason =
   | 'PERMANENT_ERROR'
   /** The target was disabled (FAILED). */
   | 'TARGET_DISABLED'
-  /** The outcome was lost with the executor and the task may run at most once (FAILED). */
+  /**
+   * The outcome was lost with the executor and the task may run at most once, or a handler was
+   * still running a day after the default timeout (FAILED).
+   */
   | 'OUTCOME_UNKNOWN'
   /** A caller cancelled it (CANCELLED). */
   | 'CANCELLED_BY_REQUEST'

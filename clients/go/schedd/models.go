@@ -675,7 +675,8 @@ const (
 	EndReasonPermanentError = "END_REASON_PERMANENT_ERROR"
 	// The target was disabled (FAILED).
 	EndReasonTargetDisabled = "END_REASON_TARGET_DISABLED"
-	// The outcome was lost with the executor and the task may run at most once (FAILED).
+	// The outcome was lost with the executor and the task may run at most once, or a handler was
+	// still running a day after the default timeout (FAILED).
 	EndReasonOutcomeUnknown = "END_REASON_OUTCOME_UNKNOWN"
 	// A caller cancelled it (CANCELLED).
 	EndReasonCancelledByRequest = "END_REASON_CANCELLED_BY_REQUEST"
@@ -755,7 +756,8 @@ const (
 	DeadLetterReasonTargetDisabled = "DEAD_LETTER_REASON_TARGET_DISABLED"
 	// The lease was lost in every attempt.
 	DeadLetterReasonLeaseLost = "DEAD_LETTER_REASON_LEASE_LOST"
-	// The outcome was lost and the task may run at most once.
+	// The outcome was lost and the task may run at most once, or its handler outlasted the default
+	// timeout by a day.
 	DeadLetterReasonOutcomeUnknown = "DEAD_LETTER_REASON_OUTCOME_UNKNOWN"
 	// Too many of the tasks that it waited for did not succeed.
 	DeadLetterReasonDependencyFailed = "DEAD_LETTER_REASON_DEPENDENCY_FAILED"

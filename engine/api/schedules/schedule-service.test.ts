@@ -173,11 +173,13 @@ test('waiting runs take a new template when they are to; one under way is named'
   assert.equal((await fetchTask(fixture, ids[0] as string)).priority, 0)
   interface Deleted {
     readonly cancelledCount: number
+    readonly runningTaskIds: readonly string[]
     readonly inFlightAttempt: { readonly attemptNumber: number }
   }
   const removal = { scheduleId: 's', cancelTasks: true, requestId: 'gone' }
   const deleted = await fixture.schedules<Deleted>('DeleteSchedule', removal)
   assert.equal(deleted.cancelledCount, 2)
+  assert.deepEqual(deleted.runningTaskIds, [ids[0]])
   const again = await fixture.schedules<Deleted>('DeleteSchedule', removal)
   assert.deepEqual(again, deleted, 'whoever did not hear it is told the same')
   const end = await fetchTask(fixture, ids[1] as string)

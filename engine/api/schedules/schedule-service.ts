@@ -3,7 +3,7 @@
 import { afterWrite } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
-import type { Command, ScheduleRecord } from '#machine'
+import { type Command, idOf, type ScheduleRecord } from '#machine'
 import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
@@ -63,13 +63,16 @@ async function deleteSchedule(
     const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && request.etag === ''
     if (lostRace && tries < deleteTriesMax) continue
     const isMissing = isRefused(written.outcome, 'SCHEDULE_NOT_FOUND')
-    if (isMissing && request.allowMissing) return { cancelledCount: 0, inFlightAttempt: null }
-    let cancelledCount = requireAccepted(written).changedCount ?? 0
+    if (isMissing && request.allowMissing)
+      return { cancelledCount: 0, inFlightAttempt: null, runningTaskIds: [] }
+    const { changedCount = 0, runningTasks = [] } = requireAccepted(written)
+    let cancelledCount = changedCount
     if (request.cancelTasks && before !== undefined) {
       const deadlineMs = deadlineOf(context, call)
       cancelledCount += await afterWrite(cancelUnlistedRuns(context, before, deadlineMs))
     }
-    return { cancelledCount, inFlightAttempt: await readInFlightAttempt(context, written, call) }
+    const inFlightAttempt = await readInFlightAttempt(context, written, call)
+    return { cancelledCount, inFlightAttempt, runningTaskIds: runningTasks.map(idOf) }
   }
 }
 

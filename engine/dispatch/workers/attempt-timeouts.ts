@@ -4,7 +4,13 @@
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { setBounded } from '#engine/kernel/caches'
-import { abandonedErrorType, type LeasedTask, type TaskRecord, timeoutAtMs } from '#machine'
+import {
+  abandonedErrorType,
+  findAttemptTimeoutMs,
+  type LeasedTask,
+  type TaskRecord,
+  timeoutAtMs,
+} from '#machine'
 import { type HeldTask, isWorkerSession } from './work-calls.ts'
 import type { LeaderContext } from '../pass/work-plan.ts'
 
@@ -46,11 +52,11 @@ export function buildAbandonedReport(nowMs: number): AttemptReport {
 }
 
 /** Names the job and its timeout in the error of a timed-out attempt. Other errors stay. */
-export function addTimeoutAdvice(error: string, { definition }: TaskRecord): string {
+export function addTimeoutAdvice(error: string, task: TaskRecord): string {
   if (!error.startsWith(timeoutError)) return error
-  const { extra, attemptTimeoutMs } = definition
+  const { extra } = task.definition
   const what = extra?.handler ? `job ${extra.handler}` : 'the task'
-  const limit = `${what} may take ${attemptTimeoutMs / 1_000} s`
+  const limit = `${what} may take ${findAttemptTimeoutMs(task) / 1_000} s`
   // The advice comes first, because a long error of the handler is truncated.
   const rest = error.slice(timeoutError.length)
   return `${timeoutError} (${limit}; raise its timeout if it needs longer)${rest}`

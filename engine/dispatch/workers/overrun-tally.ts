@@ -6,8 +6,10 @@ import { setBounded } from '#engine/kernel/caches'
 import {
   computeOverrunMsMax,
   countOverrunPeriods,
+  findAttemptTimeoutMs,
   limits,
   type Machine,
+  neverOverlaps,
   siblingKey,
   type TaskRecord,
   timeoutAtMs,
@@ -20,7 +22,10 @@ export interface Overrun {
   /** The queue as `namespace/queue`. */
   readonly queue: string
   readonly handler: string
+  /** The attempt's own timeout, which an update of the task does not change. */
   readonly timeoutMs: number
+  /** True if nobody has set that timeout, so that no retry starts beside the handler (LEASE-12). */
+  readonly neverOverlaps?: boolean
   /** When the attempt timed out. */
   readonly sinceMs: number
   /** How long the task waits for its handler at most. It is absent if that has succeeded. */
@@ -38,9 +43,9 @@ export class OverrunTally {
   readonly #successes = new Map<string, Overrun>()
 
   /** Call this with the task's record as it was before its success. */
-  noteSuccess(task: TaskRecord): void {
+  noteSuccess(task: TaskRecord, level: number): void {
     if (task.lease?.overrun !== 'BEGUN') return
-    const overrun = describeOverrun(task)
+    const overrun = describeOverrun(task, level)
     setBounded(this.#successes, `${overrun.queue} ${overrun.handler}`, overrun, overrunsMax)
   }
 
@@ -50,7 +55,7 @@ export class OverrunTally {
       .slice(0, overrunsMax)
       .flatMap(({ key }) => machine.readTask(key) ?? [])
       .map((task) => ({
-        ...describeOverrun(task),
+        ...describeOverrun(task, machine.level),
         waitMsMax: computeOverrunMsMax(task, machine.level),
       }))
     return [
@@ -64,12 +69,14 @@ export class OverrunTally {
   }
 }
 
-function describeOverrun({ key, definition, lease }: TaskRecord): Overrun {
+function describeOverrun(task: TaskRecord, level: number): Overrun {
+  const { key, definition, lease } = task
   return {
     key,
     queue: siblingKey(key, definition.queue),
     handler: definition.extra?.handler ?? '',
-    timeoutMs: definition.attemptTimeoutMs,
+    timeoutMs: findAttemptTimeoutMs(task),
+    neverOverlaps: neverOverlaps(task, level),
     sinceMs: lease ? timeoutAtMs(lease) - countOverrunPeriods(lease) * limits.overrunMsMax : 0,
   }
 }

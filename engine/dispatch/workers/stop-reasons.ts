@@ -8,7 +8,9 @@ import type { Stop } from './work-calls.ts'
 export function findStopReason(task: TaskRecord | undefined, token: number): Stop | undefined {
   const isHeld = task?.lease?.token === token
   if (task?.state === 'CANCELLED') {
-    return { reason: task.endReason === 'CANCELLED_BY_CLIENT' ? 'CANCELLED' : 'TERMINATED', isHeld }
+    // A task that ends with its schedule or its parent has no successor that its handler could
+    // disturb, so it is stopped like one that was cancelled by its id.
+    return { reason: task.endReason === 'REPLACED' ? 'TERMINATED' : 'CANCELLED', isHeld }
   }
   if (!isHeld) {
     const kind = task?.attempts.find((attempt) => attempt.token === token)?.details?.kind

@@ -83,7 +83,8 @@ export function planTouch(
     const late = isOver ? prepareLateSuccess(machine, reported) : undefined
     const hasRun = versions === undefined && reported.report.outcome !== 'NOT_SENT'
     if (hasRun) of.unreadable?.forget(task)
-    if (!isOver && reported.report.outcome === 'SUCCEEDED') of.overruns?.noteSuccess(record)
+    if (!isOver && reported.report.outcome === 'SUCCEEDED')
+      of.overruns?.noteSuccess(record, machine.level)
     if (record?.lease?.worker !== undefined && (!hasRun || isPutOffByWorker(reported.report)))
       neverBegun.push({ at, record, heldMs: asOfMs - record.lease.grantedAtMs })
     const givenBack =
@@ -144,9 +145,7 @@ export function buildTimeoutRequest(
     else if (task?.lease?.overrun === 'BEGUN') {
       const report = buildAbandonedReport(wallMs)
       const retryAtMs = asOfMs + computeShortestBackoffMs(task, report)
-      const overrunPeriod = Number.isFinite(retryAtMs)
-        ? findNextOverrunPeriod(task, machine.level, retryAtMs)
-        : undefined
+      const overrunPeriod = findNextOverrunPeriod(task, machine.level, retryAtMs)
       if (overrunPeriod === undefined) results.push({ ...held, report })
       else touches.push({ ...held, started: false, overrunPeriod })
     } else results.push({ ...held, report: buildTimeoutReport(wallMs) })

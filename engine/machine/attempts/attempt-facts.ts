@@ -1,9 +1,10 @@
 // Records when each attempt was due, where it went, and whether its payload is still the task's.
 // Most tasks succeed at once and never change, so an attempt stores a fact only when the task's own
 // definition does not tell it. The lease carries the facts of the attempt in flight.
-//   ATTEMPT-5. No change of a task alters the due time or the target of an attempt that has been
-//       granted, and the first attempt stays on record.
+//   ATTEMPT-5. No change of a task alters the due time, the target or the timeout of an attempt
+//       that has been granted, and the first attempt stays on record.
 
+import { rulesSince } from '#base/feature-levels'
 import { compareBytes } from '#base/order'
 import type { AttemptFacts, AttemptRecord, Lease, TaskRecord } from '../records/records.ts'
 import { copyTargetWithoutHeaders, readPayload } from '../tasks/spec-content.ts'
@@ -24,6 +25,11 @@ export function findAttemptDueMs(
   return before?.details?.nextAttemptAtMs || dueAtMs(definition)
 }
 
+/** Returns the timeout of the attempt in flight, or else that of the next one. */
+export function findAttemptTimeoutMs({ lease, definition }: TaskRecord): number {
+  return lease?.earlierTimeoutMs ?? definition.attemptTimeoutMs
+}
+
 /**
  * Writes into the task's attempts whatever its previous definition and key said about them, and its
  * new ones do not. `changeTask` calls this, so that no command can forget it.
@@ -31,7 +37,7 @@ export function findAttemptDueMs(
 export function preserveAttemptFacts(
   task: TaskRecord,
   { definition: was, extra: wasExtra }: Pick<TaskRecord, 'definition' | 'extra'>,
-  { atMs, appliedIndex }: { readonly atMs: number; readonly appliedIndex: number },
+  { atMs, appliedIndex, level }: Readonly<Record<'atMs' | 'appliedIndex' | 'level', number>>,
 ): void {
   const { attempts, lease, definition } = task
   if (attempts.length === 0 && lease === undefined) return
@@ -54,6 +60,11 @@ export function preserveAttemptFacts(
   if (lease === undefined) return
   const earlierSuccess = lease.earlierSuccess && preserve(lease.earlierSuccess)
   task.lease = { ...preserve(lease), ...(earlierSuccess && { earlierSuccess }) }
+  if (
+    was.attemptTimeoutMs !== definition.attemptTimeoutMs &&
+    level >= rulesSince.leasesKeepTimeouts
+  )
+    task.lease = { ...task.lease, earlierTimeoutMs: lease.earlierTimeoutMs ?? was.attemptTimeoutMs }
 }
 
 function compareSpecs(was: Uint8Array, spec: Uint8Array, atMs: number): AttemptFacts {

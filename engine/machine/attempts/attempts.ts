@@ -18,10 +18,10 @@ import type {
   TouchedLease,
   TouchLeases,
 } from '../command.ts'
-import { isInterruption, isLossExcused } from './interruptions.ts'
+import { hasFreeLoss, isInterruption, isLossExcused } from './interruptions.ts'
 import { isCompletedBy, isKnownDone, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
-import { addOverrunPeriod } from './overruns.ts'
+import { abandonedErrorType, addOverrunPeriod, neverOverlaps } from './overruns.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { failAbandonedGroups } from '../groups/open-groups.ts'
@@ -168,7 +168,9 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
       return
     case 'TIMED_OUT':
     case 'BROKEN_OFF':
-      if (isInterruption(state, task, result)) {
+      if (result.details?.errorType === abandonedErrorType && neverOverlaps(task, state.level)) {
+        giveUpOnHandler(state, task, attempt)
+      } else if (isInterruption(state, task, result)) {
         retryInterrupted(state, task, attempt, result.backoffMs)
       } else
         retryOrFail(
@@ -415,7 +417,7 @@ export function loseLease(state: State, key: string): void {
     const error = isRuleActive(state, 'lossesAreExplained') ? describeLostLease(lease) : ''
     const lost = { ...buildUnreportedAttempt(state, lease, 'LEASE_EXPIRED'), error }
     if (succeedByEarlierAttempt(state, task, lost)) return
-    if (isLossExcused(task)) retryInterrupted(state, task, lost)
+    if (isLossExcused(state, task)) retryInterrupted(state, task, lost)
     else retryOrFail(state, task, lost, decision)
   }
 }
@@ -432,8 +434,8 @@ function describeLostLease({ worker }: Lease): string {
  */
 function waitAfterLossMs(state: State, task: LeasedRecord): number {
   const attempt = countedAttempts(task)
-  // The first loss of a shared worker was not counted (ATTEMPT-8).
-  const isRetry = attempt > 1 || task.lease.isShared === true
+  // The first loss was not counted (ATTEMPT-8).
+  const isRetry = attempt > 1 || hasFreeLoss(state, task)
   const isAgain = isRetry && task.attempts.at(-1)?.outcome === 'LEASE_EXPIRED'
   if (!isAgain || task.lease.worker === undefined || !isRuleActive(state, 'lossesBackOff')) return 0
   return backoffMs(task.definition.retry, { attempt, jitter: deriveJitter(task), retryAfterMs: 0 })
@@ -509,6 +511,10 @@ const replaced: AttemptEnd = { to: 'CANCELLED', reason: 'REPLACED' }
 
 function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end: AttemptEnd): void {
   if (end.to === 'FAILED' && failStepsInstead(state, task, attempt)) return
+  endTask(state, task, attempt, end)
+}
+
+function endTask(state: State, task: TaskRecord, attempt: AttemptRecord, end: AttemptEnd): void {
   changeTask(state, task, end.to, (t) => {
     appendAttempt(state, t, attempt)
     t.lease = undefined
@@ -516,6 +522,15 @@ function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end:
   })
   const counts = attempt.outcome !== 'NOT_SENT' && attempt.outcome !== 'SNOOZED'
   if (counts) notifyFailure(state, task)
+}
+
+/**
+ * Ends a task whose handler is still running, and may yet succeed. Not even a step that has failed
+ * in this attempt makes the job run again, because it would run beside that handler (LEASE-12).
+ */
+function giveUpOnHandler(state: State, task: TaskRecord, attempt: AttemptRecord): void {
+  const isReplaced = task.extra?.isReplaced === true
+  endTask(state, task, attempt, isReplaced ? replaced : { to: 'FAILED', reason: 'OUTCOME_UNKNOWN' })
 }
 
 /** Runs the handler again if it is only a step that has no retry left (STEP-3). */

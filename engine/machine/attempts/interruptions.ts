@@ -5,8 +5,9 @@
 //       up because it could not renew the lease. The task itself might be the cause of these two,
 //       for example by blocking its worker's event loop. So they do count once
 //       `limits.interruptionsInRowMax` attempts in a row have been broken off.
-//   ATTEMPT-8. The first time that a task loses a worker which it shared with other tasks, that is
-//       an interruption, if the task allows retries. At most one of them can have caused the crash.
+//   ATTEMPT-8. The first time that a task loses its lease, that is an interruption, if the task allows
+//       retries. Its worker or node has probably died of something else, and a task in its last
+//       attempt would become a dead letter without having been tried.
 
 import type { AttemptResult } from '../command.ts'
 import { isRuleActive } from '../level.ts'
@@ -21,10 +22,16 @@ export function hasLostWorker({ outcome, error }: AttemptRecord | AttemptResult)
   return outcome === 'LEASE_EXPIRED' || error === restartedWorkerError
 }
 
-/** Returns whether the loss of the task's worker uses up no attempt (ATTEMPT-8). */
-export function isLossExcused({ lease, definition, attempts }: TaskRecord): boolean {
+/** At older feature levels, only a task that shared its worker has a free loss. */
+export function hasFreeLoss(state: State, { lease }: TaskRecord): boolean {
+  return isRuleActive(state, 'firstLossesAreFree') || lease?.isShared === true
+}
+
+/** Returns whether the loss of the task's lease uses up no attempt (ATTEMPT-8). */
+export function isLossExcused(state: State, task: TaskRecord): boolean {
+  const { definition, attempts } = task
   return (
-    lease?.isShared === true && definition.retry.maxAttempts !== 1 && !attempts.some(hasLostWorker)
+    hasFreeLoss(state, task) && definition.retry.maxAttempts !== 1 && !attempts.some(hasLostWorker)
   )
 }
 
@@ -32,7 +39,7 @@ export function isLossExcused({ lease, definition, attempts }: TaskRecord): bool
 export function isInterruption(state: State, task: TaskRecord, result: AttemptResult): boolean {
   if (!isRuleActive(state, 'stopsAreFree')) return false
   if (result.isInterrupted === true) return true
-  if (hasLostWorker(result) && isLossExcused(task)) return true
+  if (hasLostWorker(result) && isLossExcused(state, task)) return true
   const wasKilled = result.outcome === 'BROKEN_OFF' && task.lease?.isStopping === true
   return (wasKilled || result.isLeaseLost === true) && !hasUsedUpInterruptions(task)
 }

@@ -239,6 +239,8 @@ export interface Lease extends AttemptFacts {
   readonly isStopping?: boolean | undefined
   /** True once another task has run beside this attempt on its worker (ATTEMPT-8). */
   readonly isShared?: boolean | undefined
+  /** The attempt's timeout, if the task has got another one since (ATTEMPT-5). */
+  readonly earlierTimeoutMs?: number | undefined
 }
 
 export const overrunStages = ['ALLOWED', 'BEGUN'] as const

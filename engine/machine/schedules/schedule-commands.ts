@@ -450,7 +450,7 @@ function rememberWithoutChange(state: State, schedule: ScheduleRecord, hash: num
 export function removeScheduleRecord(state: State, command: RemoveSchedule): Outcome {
   const { key, expectedVersion, cancelsRuns, requestHash: hash, memoryMs } = command
   const before = findRememberedRequest(state, key, hash)
-  if (before !== undefined) return rebuildRemovalOutcome(before)
+  if (before !== undefined) return rebuildRemovalOutcome(key, before)
   const schedule = state.schedules.read(key)
   if (schedule === undefined) return notFound
   const { version } = schedule
@@ -465,6 +465,9 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
   const runs = listUnfinishedRuns(state, schedule)
   updateScheduleLife(state, schedule, { buffer: [] })
   for (const run of buffer) skipOffer(state, schedule, run, 'SCHEDULE_ENDED')
+  const runningTasks = runs
+    .filter(({ lease }) => !cancelsRuns || lease !== undefined)
+    .map((task) => task.key)
   let changed: Changed = noRuns
   for (const task of cancelsRuns ? runs : []) {
     changed = {
@@ -479,18 +482,24 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
   // Start the redriven runs that were waiting for a slot. Without the schedule they would wait
   // forever.
   for (const task of runs.filter(awaitsSlot)) startRedrivenRun(state, task)
-  const { changedCount, inFlightAttempt: attempt = 0, inFlightTask: task = key } = changed
+  const named = isRuleActive(state, 'removalsRememberRuns') ? runningTasks[0] : undefined
+  const { changedCount, inFlightAttempt: attempt = 0, inFlightTask: task = named ?? key } = changed
   rememberRequest(state, { key, task, hash, memoryMs, attempt, cancelled: changedCount })
   // An update can create a missing schedule. So a late retry of any of the schedule's requests
   // could recreate it, however old the schedule is.
   const { requests } = schedule
   rememberCreation(state, { key, createdAtMs: state.atMs, requests }, command.creationMemoryMs)
-  return { ...ok(version), ...changed }
+  return { ...ok(version), ...changed, runningTasks }
 }
 
-/** Rebuilds the response that a repeated request got when it first removed the schedule. */
-function rebuildRemovalOutcome({ task, attempt = 0, cancelled = 0 }: ReservationRecord): Outcome {
-  const changed = { ...ok(0, true), changedCount: cancelled }
+/**
+ * Rebuilds the response that a repeated request got when it first removed the schedule. Only one
+ * running task is remembered, which is all that a schedule has unless its runs may overlap.
+ */
+function rebuildRemovalOutcome(scheduleKey: string, remembered: ReservationRecord): Outcome {
+  const { task, attempt = 0, cancelled = 0 } = remembered
+  const runningTasks = task === scheduleKey ? [] : [task]
+  const changed = { ...ok(0, true), changedCount: cancelled, runningTasks }
   return attempt === 0 ? changed : { ...changed, inFlightAttempt: attempt, inFlightTask: task }
 }
 

@@ -156,5 +156,7 @@ function renewTimeout(state: State, task: TaskRecord, lease: Lease): void {
   const deadlineMs = nowMs(state) + task.definition.attemptTimeoutMs + limits.leaseGraceMs
   // Once an attempt has timed out, its handler has been told to stop, and that is final.
   if (lease.overrun === 'BEGUN' || deadlineMs <= lease.deadlineMs) return
-  extendLease(state, task, { ...lease, deadlineMs })
+  // The task's present timeout applies from here on, even if the attempt began with another.
+  const { earlierTimeoutMs: _, ...renewed } = lease
+  extendLease(state, task, { ...renewed, deadlineMs })
 }

@@ -78,7 +78,7 @@ export const attempt = recordLayout<AttemptRecord>(19, {
   earlierKeyIndex: optional(number, { since: 13 }),
 })
 
-const lease = recordLayout<Lease>(20, {
+const lease = recordLayout<Lease>(21, {
   sessionId: number,
   nodeId: number,
   token: number,
@@ -99,6 +99,7 @@ const lease = recordLayout<Lease>(20, {
   earlierKeyIndex: optional(number, { since: 13 }),
   isShared: optional(flag, { since: 13, none: 0 }),
   overrunPeriod: optional(number, { since: 16, none: 0 }),
+  earlierTimeoutMs: optional(number, { since: 17, none: 0 }),
 })
 
 const cause = recordLayout<CallbackCause>(4, {

@@ -383,6 +383,7 @@ const lease = complete<Lease>({
   output: maybe(output),
   overrun: maybe(fc.constantFrom(...overrunStages)),
   overrunPeriod: maybe(positive),
+  earlierTimeoutMs: maybe(positive),
   earlierSuccess: maybe(attempt),
   ...attemptFacts,
   isStopping: maybe(yes),

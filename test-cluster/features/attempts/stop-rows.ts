@@ -242,6 +242,21 @@ export const stopRows: readonly Row[] = [
     },
   },
   {
+    name: 'its process is killed in the last attempt',
+    without: onlyWorkers,
+    task: { retry: { maxAttempts: 2, minBackoffMs: 100 } },
+    worker: killedWorker,
+    async run(s) {
+      await (await s.begin()).finish(failure)
+      const last = await s.run(2)
+      await s.target.kill()
+      await s.target.start?.()
+      assert.equal((await s.record(last)).outcome, 'LEASE_EXPIRED')
+      await (await s.run(3)).finish(done)
+      await s.assertEndsAs(last, 'COMPLETED SUCCEEDED')
+    },
+  },
+  {
     name: 'its worker disconnects before it starts',
     without: onlyWorkers,
     task: once,

@@ -2,7 +2,7 @@
 // acknowledged task is lost, each task's record agrees with what receivers saw, and its reads and
 // writes are linearizable. occurrences.ts checks schedules.
 
-import type { TaskRecord } from '#machine'
+import { hasLostWorker, type TaskRecord } from '#machine'
 import { type History, type TaskStory, wasAsked, wasDone } from '../history.ts'
 import { epochMs } from '../machine-clock.ts'
 import type { Arrival } from '../receivers.ts'
@@ -107,6 +107,15 @@ function checkRegister({ history }: EndingContext, story: TaskStory, violated: V
   violated(`${story.key}: no order fits: ${[...writes, ...readings].join('; ')}`)
 }
 
+/** Checks that a task which allows retries has not paid for its first lost lease (ATTEMPT-8). */
+function checkFirstLoss(record: TaskRecord, violated: Violated): void {
+  const { key, endReason, attempts, attemptCount, definition } = record
+  if (endReason !== 'MAX_ATTEMPTS' || !attempts.some(hasLostWorker)) return
+  const { maxAttempts } = definition.retry
+  if (definition.guarantee === 'AT_LEAST_ONCE' && maxAttempts > 1 && attemptCount <= maxAttempts)
+    violated(`${key} has failed after ${attemptCount} attempts, and paid for its first lost lease`)
+}
+
 /** Checks one task's record against its arrivals. */
 export function checkRecord(sim: EndingContext, record: TaskRecord, violated: Violated): void {
   const { key, state, attempts } = record
@@ -122,6 +131,7 @@ export function checkRecord(sim: EndingContext, record: TaskRecord, violated: Vi
     violated(`${key} is ${state}, and was never attempted`)
   }
   if (succeeded.length > 1) violated(`${key} has ${succeeded.length} successes on record`)
+  checkFirstLoss(record, violated)
   for (const arrival of arrivals) {
     const attempt = attempts.find(({ token }) => token === arrival.token)
     // Only the newest attempts are kept.

@@ -310,6 +310,21 @@ describe('endings', () => {
     assert.equal(end({ recordOf: () => undefined }, { writes: [created, deleted] }), '')
   })
 
+  test('a dead letter that has paid for its first lost lease', () => {
+    const judge = (attemptCount: number, maxAttempts: number): string => {
+      const failed = record({
+        state: 'FAILED',
+        endReason: 'MAX_ATTEMPTS',
+        attemptCount,
+        attempts: [{ ...attempt, outcome: 'LEASE_EXPIRED' }],
+        definition: { guarantee: 'AT_LEAST_ONCE', retry: { maxAttempts } },
+      })
+      return end({ recordOf: () => failed })
+    }
+    assert.match(judge(2, 2), /paid for its first lost lease/)
+    assert.deepEqual([judge(3, 2), judge(1, 1)], ['', ''])
+  })
+
   test('a cancellation that did not name what it cut off', () => {
     const cut = () =>
       record({ state: 'CANCELLED', attempts: [{ ...attempt, outcome: 'CANCELLED' }] })

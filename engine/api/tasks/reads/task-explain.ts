@@ -19,6 +19,9 @@ import { executorName, visibleState } from '#engine/shard/task-output'
 import {
   isContentInDoubt,
   abandonedErrorType,
+  findAttemptTimeoutMs,
+  latestLevel,
+  neverOverlaps,
   ageBeginsMs,
   type AttemptRecord,
   computeEarliestStartMs,
@@ -482,9 +485,9 @@ function explainRunning(task: TaskRecord, state: VisibleTaskState): Explanation 
   const who = lease === undefined ? '' : ` on ${executor} under token ${lease.token}`
   if (lease?.overrun === 'BEGUN') {
     const fact = `attempt ${lease.attempt} has timed out, but its handler is still running${who}`
-    const advice = `raise its timeout of ${describeDuration(task.definition.attemptTimeoutMs)}`
+    const advice = `raise its timeout of ${describeDuration(findAttemptTimeoutMs(task))}`
     const wasAbandoned = task.attempts.at(-1)?.details?.errorType === abandonedErrorType
-    const until = `${wasAbandoned ? 'at least ' : ''}until this time`
+    const until = `${wasAbandoned || neverOverlaps(task, latestLevel) ? 'at least ' : ''}until this time`
     return buildExplanation(
       'OVERRUN',
       `${fact}; if it needs longer, ${advice}; the task waits for it ${until}`,

@@ -113,7 +113,12 @@ function explainTaskState(task: Task, explanations: readonly Explanation[]): Ver
       const { grantTime, deadlineTime } = task.inFlightAttempt ?? {}
       if (explanations.some(({ code }) => code === 'OVERRUN')) {
         const fact = `Attempt ${attemptCount} has timed out, but its handler is still running.`
-        const headline = [fact, ' The task stops waiting for it ', relativeTime(deadlineTime), '.']
+        const headline = [
+          fact,
+          ' The task stops waiting for it ',
+          relativeTime(deadlineTime),
+          ' at the earliest.',
+        ]
         return { tone: 'warn', headline, reasons: [progressText(task.inFlightAttempt ?? {})] }
       }
       const began = [`Attempt ${attemptCount} is running. It began `, relativeTime(grantTime)]
