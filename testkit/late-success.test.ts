@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { application, job, type SchedulerClient } from '#sdk'
+import { memoryStore } from '#sdk/receiver'
 import { app, hourMs, startShardedCluster } from './testing/recorded-cluster.ts'
 
 const completed = { acceptLate: true }
@@ -89,6 +90,29 @@ test('LEASE-9: a receiver that reports after its deadline saves the retry', asyn
   await client.reports.complete(token)
   await clock.advance('2h')
   assert.deepEqual([(await client.getTask('a')).state, calls.length], ['COMPLETED', 1])
+})
+
+test('CLIENT-77: a run with `once` that is unscheduled during its work is named, and succeeds late', async (t) => {
+  const { schedd, client, clock } = await startShardedCluster(t, { attemptWait: '100ms' })
+  const [begun, answered] = [Promise.withResolvers<string>(), Promise.withResolvers<void>()]
+  const charge = job('charge', {
+    once: memoryStore(),
+    timeout: '10m',
+    run(_, { task }) {
+      begun.resolve(task.taskId)
+      return answered.promise
+    },
+  })
+  await schedd.work(application({ name: 'shop', jobs: [charge] }), { log() {}, onError() {} })
+  await charge.schedule('ada', { every: '1h', immediately: true })
+  const id = await begun.promise
+  assert.deepEqual(await charge.unschedule('ada', { cancelRuns: true }), [id])
+  await clock.advance('5s')
+  answered.resolve()
+  await clock.advance('5s')
+  const [attempt] = await client.listAttempts(id)
+  assert.deepEqual([attempt?.outcome, attempt?.lateSuccessTime !== undefined], ['CANCELLED', true])
+  assert.deepEqual(await charge.unschedule('ada'), [])
 })
 
 test('LEASE-10: a job that outlasts its timeout keeps its place in a limit, and counts', async (t) => {

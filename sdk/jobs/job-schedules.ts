@@ -52,12 +52,13 @@ export async function deleteSchedule(
   job: ScheduledJob,
   id: string,
   cancelTasks: boolean,
-): Promise<void> {
+): Promise<string[]> {
   await readAndCheckOwner(job, id)
   const { client } = job.owner
   const schedule = { namespace: client.calls.namespace, scheduleId: id }
   const caller = { jobId: job.name, jobQueue: job.queue }
-  await client.call('DeleteSchedule', { ...schedule, ...caller, allowMissing: true, cancelTasks })
+  const request = { ...schedule, ...caller, allowMissing: true, cancelTasks }
+  return [...(await client.call('DeleteSchedule', request)).runningTaskIds]
 }
 
 /** Changes only what is given. `task` is the task that the job would create for the new input. */

@@ -10,8 +10,9 @@ import {
 import { runOnce, type RunOptions } from '../receiver/run-once.ts'
 import type { DedupeStore, Done, Result as Outcome } from '../receiver/store.ts'
 import { refuseGenerator } from '../base/generator-functions.ts'
+import { RollbackGuard } from './rollback-guard.ts'
 import { NonRetryableError, RetryAfter } from './worker-outcomes.ts'
-import { findWatch } from './worker-signal.ts'
+import { findWatch, replaceWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 export interface DedupeOptions {
@@ -39,7 +40,8 @@ const retryAfterMs = 1_000
 /**
  * Wraps a handler so that it succeeds at most once per task. Later attempts get the stored result.
  * With `postgresStore`, the `transaction` argument is the transaction that also stores the result.
- * Thrown errors fail the attempt as usual.
+ * Thrown errors fail the attempt as usual. An abort rolls the transaction back, except that after a
+ * cancel, a handler that never reads its signal may still commit until its timeout.
  */
 export function dedupe<Context, Payload = unknown, Result = unknown>(
   handler: (
@@ -51,17 +53,22 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
   options: DedupeOptions = {},
 ): WorkerHandler<Payload, Result> {
   const { scope = '', workMsMax = workMsDefault, waitMsMax = waitMsDefault } = options
-  return async (task, context) => {
-    refuseGenerator(handler, NonRetryableError)
-    const { fencingToken: token, signal, attemptNumber } = context
+  const run = async (
+    task: WorkerTask<Payload>,
+    context: WorkerContext,
+    guard: RollbackGuard,
+  ): Promise<Result> => {
+    const { fencingToken: token, attemptNumber } = context
     // The creation time distinguishes tasks that reuse an id. It is ignored for schedule runs:
     // their id contains their time, and a run that is recreated after a restore is still the same
     // run.
     const createdMs = task.scheduleId === undefined ? task.createTime?.getTime() : undefined
     const once = (key: string, work: RunOptions<Context>['work']): Promise<Outcome> =>
-      runOnce({ store, workMsMax, waitMsMax, key, token, signal, work })
+      runOnce({ store, workMsMax, waitMsMax, key, token, signal: guard.signal, work })
     const work: RunOptions<Context>['work'] = async (transaction, signal) => {
-      const handling = handler(task, { ...context, signal }, transaction)
+      const handling = guard.run(signal, (watch) =>
+        handler(task, replaceWatch(context, watch), transaction),
+      )
       findWatch(context).handlerEnd = Promise.allSettled([handling])
       const returned = await handling
       return { answer: await serializeResult(returned, createdMs), final: true }
@@ -84,6 +91,15 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
         throw new RetryAfter(retryAfterMs, 'another attempt is still at work')
       case 'STALE':
         throw new Error(`a later attempt has come, with fencing token ${result.token}`)
+    }
+  }
+  return async (task, context) => {
+    refuseGenerator(handler, NonRetryableError)
+    const guard = new RollbackGuard(findWatch(context), task.attemptTimeoutMs ?? workMsMax)
+    try {
+      return await run(task, context, guard)
+    } finally {
+      guard.close()
     }
   }
 }

@@ -73,10 +73,18 @@ export function extendContext<Context extends WorkerContext, More extends object
   more: More,
 ): Omit<Context, keyof More> & More {
   if (!(watchKey in context)) return { ...context, ...more }
+  return Object.assign(replaceWatch(context, findWatch(context)), more)
+}
+
+/** Copies a context with the signal of another watch, and marks neither as read. */
+export function replaceWatch<Context extends WorkerContext>(
+  context: Context,
+  watch: SignalWatch,
+): Context {
   const copy = {} as Context
   for (const key of Object.keys(context) as (keyof Context)[]) {
     if (key !== 'signal') copy[key] = context[key]
   }
-  addWatchedSignal(copy, findWatch(context))
-  return Object.assign(copy, more)
+  addWatchedSignal(copy, watch)
+  return copy
 }

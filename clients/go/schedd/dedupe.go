@@ -23,8 +23,9 @@ type DedupeOptions struct {
 // DedupeHandler makes a handler succeed at most once per task; later attempts get its result.
 //
 // With a [webhook.PostgresStore], tx is the transaction that records the result: write through it,
-// and do not commit it. It rolls back if the handler fails or ctx ends. Workers in Go, Python and
-// TypeScript can share a store.
+// and do not commit it. It rolls back if the handler fails or ctx ends. But if the task is cancelled,
+// a handler that never checks ctx, or passes it on, may still commit until its timeout. Workers in
+// Go, Python and TypeScript can share a store.
 func DedupeHandler(
 	store webhook.Store,
 	options DedupeOptions,
@@ -43,18 +44,22 @@ func DedupeHandler(
 			createdMs = job.Task.CreateTime.UnixMilli()
 			ownKey = fmt.Sprint(idKey, "/", createdMs)
 		}
+		guard, release := newRollbackGuard(ctx)
+		defer release()
 		work := func(tx *sql.Tx) (string, bool, error) {
+			if err := guard.begin(); err != nil {
+				return "", false, err
+			}
 			result, err := handle(ctx, job, tx)
-			// Do not commit after ctx has ended, because another attempt may be running.
-			if err = cmp.Or(err, context.Cause(ctx), job.starts.finish()); err != nil {
+			if err = cmp.Or(err, guard.findCause(), job.starts.finish()); err != nil {
 				return "", false, err
 			}
 			return encodeStoredResult(result, createdMs), true, nil
 		}
 		doNothing := func(*sql.Tx) (string, bool, error) { return "", false, nil }
 		once := func(key string, work webhook.Work) (*storedResult, error) {
-			return awaitTurn(ctx, cmp.Or(options.Wait, 10*time.Second), func() (string, error) {
-				return store.Once(ctx, key, job.FencingToken, work)
+			return awaitTurn(guard.ctx, cmp.Or(options.Wait, 10*time.Second), func() (string, error) {
+				return store.Once(guard.ctx, key, job.FencingToken, work)
 			})
 		}
 
@@ -70,7 +75,7 @@ func DedupeHandler(
 			stored, err = once(ownKey, work)
 		}
 		if err != nil {
-			return nil, err
+			return nil, guard.explain(err)
 		}
 		return stored.result(), nil
 	}

@@ -3,12 +3,14 @@
 package schedd
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"schedd.invalid/schedd.git/clients/go/webhook"
@@ -48,5 +50,44 @@ func TestDedupeRecordsNothingAfterALostLease(t *testing.T) {
 	}
 	if got, err := once(t.Context(), &Job{FencingToken: 2}); got != "2" {
 		t.Errorf("the second attempt returns %v and %v", got, err)
+	}
+}
+
+// contextStore fails like a database whose transaction has ended with its context.
+type contextStore struct{ webhook.MemoryStore }
+
+func (s *contextStore) Once(ctx context.Context, key string, token int64, work webhook.Work) (string, error) {
+	return s.MemoryStore.Once(ctx, key, token, func(tx *sql.Tx) (string, bool, error) {
+		answer, isFinal, err := work(tx)
+		return answer, isFinal, cmp.Or(err, ctx.Err())
+	})
+}
+
+func TestDedupeCommitsOnlyUnawareWorkAfterACancel(t *testing.T) {
+	for name, c := range map[string]struct {
+		cause, want error
+		reads       bool
+		takes       time.Duration
+	}{
+		"unaware":    {ErrTaskCancelled, nil, false, time.Second},
+		"aware":      {ErrTaskCancelled, ErrTaskCancelled, true, time.Second},
+		"too slow":   {ErrTaskCancelled, ErrTaskCancelled, false, time.Hour},
+		"terminated": {ErrRunTerminated, ErrRunTerminated, false, time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, abort := context.WithCancelCause(t.Context())
+			defer abort(nil)
+			ctx, _, cancel := withAttemptTimeout(ctx, time.Minute)
+			defer cancel()
+			once := DedupeHandler(&contextStore{}, DedupeOptions{}, func(ctx context.Context, _ *Job, _ *sql.Tx) (any, error) {
+				abort(c.cause)
+				time.Sleep(c.takes)
+				return c.reads && ctx.Err() != nil, nil
+			})
+			watched := &watchedContext{inner: ctx}
+			if _, err := once(watched, &Job{}); err != c.want || watched.wasRead.Load() != c.reads {
+				t.Errorf("%s: returns %v, and was read: %v", name, err, watched.wasRead.Load())
+			}
+		})
 	}
 }

@@ -133,17 +133,23 @@ func (d *Definition[In, Out]) ResumeSchedule(ctx context.Context, client *Client
 }
 
 // Unschedule deletes a schedule if it exists. If it belongs to another declared job, it fails with
-// ErrScheduleExists.
+// ErrScheduleExists. Runs that are under way go on, and [Definition.UnscheduleAndListRuns] names them.
 func (d *Definition[In, Out]) Unschedule(ctx context.Context, client *Client, id string) error {
+	_, err := d.UnscheduleAndListRuns(ctx, client, id)
+	return err
+}
+
+// UnscheduleAndListRuns is like Unschedule, and returns the task ids of the runs that are under way.
+func (d *Definition[In, Out]) UnscheduleAndListRuns(ctx context.Context, client *Client, id string) ([]string, error) {
 	if _, err := d.readAndCheckOwner(ctx, client, id); err != nil {
-		return err
+		return nil, err
 	}
-	err := client.Schedules.Delete(ctx, id, AllowMissing(), Option{"jobId", d.name}, Option{"jobQueue", d.queue()})
+	running, err := client.Schedules.remove(ctx, id, AllowMissing(), Option{"jobId", d.name}, Option{"jobQueue", d.queue()})
 	// A server of 0.12.0 does not check the owner, and names the field only in its words.
 	if errors.Is(err, ErrInvalidArgument) && strings.Contains(err.Error(), `there is no parameter "job`) {
-		return client.Schedules.Delete(ctx, id, AllowMissing())
+		return client.Schedules.remove(ctx, id, AllowMissing())
 	}
-	return err
+	return running, err
 }
 
 // Schedules yields this job's schedules, without their inputs. It looks in its application's present

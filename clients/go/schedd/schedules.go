@@ -96,8 +96,18 @@ func (s Schedules) Backfill(ctx context.Context, id string, period TimeRange, ho
 
 // Delete deletes a schedule. It takes [CancelTasks], [AllowMissing] and [WithEtag].
 func (s Schedules) Delete(ctx context.Context, id string, options ...Option) error {
+	_, err := s.remove(ctx, id, options...)
+	return err
+}
+
+// remove deletes a schedule, and returns the task ids of its runs that are under way.
+func (s Schedules) remove(ctx context.Context, id string, options ...Option) ([]string, error) {
 	r := s.client.newRequest(http.MethodDelete, "schedules", nil, options...).on(id, "")
-	return s.client.call(ctx, r, &struct{}{})
+	var answer struct {
+		RunningTaskIDs []string `api:"runningTaskIds"`
+	}
+	err := s.client.call(ctx, r, &answer)
+	return answer.RunningTaskIDs, err
 }
 
 // OccurrenceFilter selects a schedule's past occurrences. Its zero value matches all.

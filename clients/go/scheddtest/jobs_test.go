@@ -38,7 +38,7 @@ func TestJobs(t *testing.T) {
 		run  func(*testing.T, *scheddtest.Cluster, *schedd.Application)
 	}{
 		{"dunning", dunning}, {"monthly", monthly}, {"misfits", misfits}, {"logs", logs}, {"batches", batches},
-		{"stops", stopsOfABatch}, {"plain", plainBatch}, {"once", once}, {"deploy", deploy},
+		{"stops", stopsOfABatch}, {"plain", plainBatch}, {"once", once}, {"churn", cancelledOnce}, {"deploy", deploy},
 		{"unaware", unawareProducer}, {"start", ignoredStart}, {"digest", failedDigest}, {"refused", refusedGroups},
 		{"policy", declaredPolicy}, {"ids", sharedIDs}, {"upgrade", unreadablePayloads}, {"members", failedMembers},
 		{"pools", pools}, {"middleware", middleware}, {"retries", namedErrors}, {"health", health},
@@ -274,6 +274,35 @@ func once(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 	cluster.Advance(time.Hour)
 	expect(t, must(run.Result(t.Context())), "ada1")
 	expect(t, must(app.Client.Tasks.Get(t.Context(), run.ID)).AttemptCount, "2")
+}
+
+func cancelledOnce(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	ctx, client := t.Context(), cluster.Client
+	charge := schedd.Define[none, none]("charge", schedd.JobOptions{Timeout: time.Hour})
+	begun, overdue := make(chan string), make(chan error, 1)
+	// The handler must not read its context, so it learns of the cancel from the worker's complaint.
+	app.Worker.OnError = func(err error) {
+		if errors.Is(err, schedd.ErrTaskCancelled) {
+			overdue <- err
+		}
+	}
+	charge.HandleOnce(app, &webhook.MemoryStore{}, func(_ context.Context, job *schedd.Job, _ *sql.Tx, _ none) (none, error) {
+		begun <- job.Task.ID
+		job.ReportProgress(schedd.Progress{Done: 1})
+		<-overdue
+		return none{}, nil
+	})
+	cluster.Work(app)
+	must(charge.Schedule(ctx, client, "churn", schedd.When{Cron: "@yearly", Immediately: true}, none{}))
+	id := <-begun
+	expect(t, must(charge.UnscheduleAndListRuns(ctx, client, "churn")), "["+id+"]")
+	must(client.Tasks.Cancel(ctx, id))
+	catchUp(t, cluster, func() bool {
+		for attempt, err := range client.Tasks.Attempts(ctx, id) {
+			return !must(attempt, err).LateSuccessTime.IsZero()
+		}
+		return false
+	})
 }
 
 func deploy(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {

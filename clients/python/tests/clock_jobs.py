@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 from collections.abc import AsyncIterator
 from datetime import timedelta
@@ -330,6 +331,32 @@ class JobsTest(unittest.TestCase):
         with self.assertRaisesRegex(SchedulerError, "INVALID_RESULT: .*left out: must be UUID"):
             sell.enqueue(0).result(WAIT)
         self.assertEqual(database.execute("select * from sales").fetchall(), [(5,), (0,)])
+
+    def test_once_commits_after_a_cancel_that_the_handler_never_noticed(self) -> None:
+        path = str(self.folder / "shop.db")
+        database = sqlite3.connect(path)
+        self.addCleanup(database.close)
+        database.execute("create table sales (cents)")
+        begun: queue.Queue[str] = queue.Queue()
+
+        @self.app.job(once=SqliteStore(path), timeout="1h")
+        def charge() -> None:
+            task = current_task()
+            begun.put(task.task_id)
+            # Unlike `task.aborted`, this does not count as a look at the signal.
+            task._stop.event.wait(WAIT.total_seconds())
+            task.transaction.execute("insert into sales values (5)")
+
+        self.cluster.run(self.app)
+        charge.schedule("churn", {"cron": "@yearly", "immediately": True})
+        run, tasks = begun.get(timeout=WAIT.total_seconds()), self.cluster.client.tasks
+        self.assertEqual(charge.unschedule("churn"), [run])
+        tasks.cancel(run)
+        ends = time.monotonic() + WAIT.total_seconds()
+        while not next(tasks.attempts(run)).late_success_time:
+            self.assertLess(time.monotonic(), ends, "no late success was recorded")
+            time.sleep(0.1)
+        self.assertEqual(database.execute("select * from sales").fetchall(), [(5,)])
 
     def test_enqueue_many_says_which_were_refused(self) -> None:
         @self.app.declaration

@@ -1,15 +1,18 @@
 """If this breaks, `dedupe` records work that was told to stop, or repeats work that was done."""
 
+import asyncio
+import time
 import unittest
 from datetime import timedelta
 
 from schedd import AttemptAborted, RetryAfter, WorkerTask, dedupe, models
 from schedd._worker.task import Assignment
-from schedd.receiver import MemoryStore
+from schedd.receiver import AsyncMemoryStore, MemoryStore
 
 
-def attempt(token: int) -> WorkerTask:
-    return WorkerTask(Assignment(models.Task(), models.InFlightAttempt(lease_token=token), "key"))
+def attempt(token: int, timeout: timedelta | None = None) -> WorkerTask:
+    task = models.Task(attempt_timeout=timeout)
+    return WorkerTask(Assignment(task, models.InFlightAttempt(lease_token=token), "key"))
 
 
 class DedupeTest(unittest.TestCase):
@@ -28,6 +31,26 @@ class DedupeTest(unittest.TestCase):
         once = dedupe(handle, MemoryStore())
         self.assertRaises(AttemptAborted, once, attempt(1))
         self.assertEqual(once(attempt(2)), 2)
+
+    def test_only_an_unaware_handler_commits_and_only_after_a_cancel(self) -> None:
+        def handle(task: WorkerTask, _: None) -> object:
+            task.abort_cause = "TERMINATED" if task.fencing_token == 1 else "CANCELLED"
+            time.sleep(0.002)
+            return task.abort_cause if task.fencing_token == 2 else task.fencing_token
+
+        once = dedupe(handle, MemoryStore())
+        for task in (attempt(1), attempt(2), attempt(3, timedelta(milliseconds=1))):
+            self.assertRaises(AttemptAborted, once, task)
+        unaware = attempt(4, timedelta(minutes=1))
+        self.assertEqual((once(unaware), once(attempt(5))), (4, 4))
+        self.assertFalse(unaware._stop.was_read, "the success would not be reported")
+
+    def test_a_coroutine_that_catches_its_cancellation_commits_nothing(self) -> None:
+        async def handle(task: WorkerTask, _: None) -> None:
+            task.abort_cause = "CANCELLED"
+
+        once = dedupe(handle, AsyncMemoryStore())
+        self.assertRaises(AttemptAborted, asyncio.run, once(attempt(1)))
 
     def test_an_attempt_gives_way_to_a_running_one(self) -> None:
         def handle(_: WorkerTask, __: None) -> None:

@@ -26,6 +26,8 @@ IDLE_CONNECTIONS_MAX = 32
 
 sleep = time.sleep
 Interruption = KeyboardInterrupt
+# A thread learns of an abort only if it reads its signal.
+ABORTS_INTERRUPT = False
 
 
 def run_handler[T](handler: Callable[[], T], seconds: float) -> T:

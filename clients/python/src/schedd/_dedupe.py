@@ -26,6 +26,8 @@ def dedupe[Context](
         handler: Is called with the task and the store's context. With PostgreSQL the context is
             the transaction that records the result: write through it, and leave the commit to the
             store. The transaction rolls back if the handler raises or the attempt is aborted.
+            After a cancel, a plain function that never checks for an abort may still commit until
+            its timeout.
         store: A store from `schedd.receiver`. A coroutine function needs an async store.
         scope: A prefix for the store's keys. Set it if namespaces or clusters share a store.
         wait_timeout: How long an attempt waits for another attempt that is still running.

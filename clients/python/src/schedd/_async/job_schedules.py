@@ -39,17 +39,19 @@ class AsyncJobSchedules:
         if _lacks_first_run(stored) and stored.state == "ACTIVE":
             await self._schedules.trigger(schedule_id, request_id=_FIRST_RUN)
 
-    async def delete(self, schedule_id: str) -> None:
+    async def delete(self, schedule_id: str) -> list[str]:
         await self._read_and_check_owner(schedule_id)
         path = self._schedules._path(schedule_id)
         fields = {"allowMissing": True, "jobId": self._job, "jobQueue": self._queue}
         try:
-            await self._schedules._calls.write(path, fields, None, "DELETE")
+            answer = await self._schedules._calls.write(path, fields, None, "DELETE")
         except SchedulerError as error:
             # A server of 0.12.0 does not check the owner, and names the field only in its words.
             if 'there is no parameter "job' not in error.message:
                 raise
             await self._schedules.delete(schedule_id, allow_missing=True)
+            return []
+        return [*answer.get("runningTaskIds", ())]
 
     async def update(self, schedule_id: str, changes: ScheduleFields, has_input: bool) -> None:
         await self._require_own(schedule_id)

@@ -29,6 +29,8 @@ CONNECTIONS_MAX = WAITS_MAX + 50
 
 sleep = asyncio.sleep
 Interruption = asyncio.CancelledError
+# An abort cancels a coroutine, so one that returns afterwards has caught that.
+ABORTS_INTERRUPT = True
 
 # The event loop holds only weak references to its tasks, so this set keeps them alive.
 _unfinished: set[asyncio.Future[Any]] = set()

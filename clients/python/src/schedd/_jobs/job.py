@@ -253,20 +253,21 @@ class Job[**P, R]:
         if not await self._app._ajoin_transaction(resume):
             await self._open_async_schedules().resume(schedule_id, catch_up)
 
-    def unschedule(self, schedule_id: str) -> None:
-        """Deletes the schedule if it exists.
+    def unschedule(self, schedule_id: str) -> list[str] | None:
+        """Deletes the schedule if it exists, and returns the ids of its runs that are under way.
 
-        If it belongs to another declared job, it raises `SCHEDULE_EXISTS`.
+        Those runs go on. The result is None if the deletion waits for a transaction's commit. If
+        the schedule belongs to another declared job, it raises `SCHEDULE_EXISTS`.
         """
         delete = functools.partial(self._open_schedules().delete, schedule_id)
-        if not self._app._join_transaction(delete):
-            delete()
+        return None if self._app._join_transaction(delete) else delete()
 
-    async def aunschedule(self, schedule_id: str) -> None:
+    async def aunschedule(self, schedule_id: str) -> list[str] | None:
         """The asyncio version of `unschedule`."""
         delete = functools.partial(self._open_schedules().delete, schedule_id)
-        if not await self._app._ajoin_transaction(delete):
-            await self._open_async_schedules().delete(schedule_id)
+        if await self._app._ajoin_transaction(delete):
+            return None
+        return await self._open_async_schedules().delete(schedule_id)
 
     def schedules(self) -> Iterator[Schedule]:
         """Yields this job's schedules, also in its former queues, without their arguments.

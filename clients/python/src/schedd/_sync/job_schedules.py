@@ -40,17 +40,19 @@ class JobSchedules:
         if _lacks_first_run(stored) and stored.state == "ACTIVE":
             self._schedules.trigger(schedule_id, request_id=_FIRST_RUN)
 
-    def delete(self, schedule_id: str) -> None:
+    def delete(self, schedule_id: str) -> list[str]:
         self._read_and_check_owner(schedule_id)
         path = self._schedules._path(schedule_id)
         fields = {"allowMissing": True, "jobId": self._job, "jobQueue": self._queue}
         try:
-            self._schedules._calls.write(path, fields, None, "DELETE")
+            answer = self._schedules._calls.write(path, fields, None, "DELETE")
         except SchedulerError as error:
             # A server of 0.12.0 does not check the owner, and names the field only in its words.
             if 'there is no parameter "job' not in error.message:
                 raise
             self._schedules.delete(schedule_id, allow_missing=True)
+            return []
+        return [*answer.get("runningTaskIds", ())]
 
     def update(self, schedule_id: str, changes: ScheduleFields, has_input: bool) -> None:
         self._require_own(schedule_id)

@@ -7,11 +7,12 @@ languages can share a store.
 
 import base64
 import json
+import math
 from collections.abc import Callable
 from datetime import timedelta
 
 from schedd._sync.receiver import POLL_SECONDS_MAX, POLL_SECONDS_MIN
-from schedd._blocking import resolve_result, sleep
+from schedd._blocking import ABORTS_INTERRUPT, resolve_result, sleep
 from schedd._sync.stores import Store
 from schedd._clock import monotonic
 from schedd._content import omitted_result
@@ -39,11 +40,17 @@ class Once[Context]:
         # run, whose id contains its time: if a restore recreates the run, it is still the same run.
         created = None if task.record.schedule_id else task.record.create_time
         created_ms = None if created is None else to_milliseconds(created)
+        timeout = task.record.attempt_timeout
+        times_out = monotonic() + (timeout.total_seconds() if timeout else math.inf)
 
         def work(context: Context) -> Done:
+            task._stop.raise_if_set()
             result = resolve_result(self._handler(task, context))
-            # Do not commit if the attempt was aborted, because another attempt may be running.
-            task.raise_if_aborted()
+            # Do not commit if the attempt was aborted, because another attempt may be running. None
+            # follows a cancel, so a handler that has not noticed one keeps its writes (CLIENT-77).
+            is_unaware = not (ABORTS_INTERRUPT or task._stop.was_read)
+            if not (task._stop.cause == "CANCELLED" and is_unaware and monotonic() < times_out):
+                task._stop.raise_if_set()
             return Done(_serialize_result(result, created_ms))
 
         def do_nothing(_: Context) -> Done:
@@ -66,7 +73,7 @@ class Once[Context]:
     ) -> str:
         ends, pause = monotonic() + self._wait_seconds, POLL_SECONDS_MIN
         while True:
-            task.raise_if_aborted()
+            task._stop.raise_if_set()
             result = self._store.once(key, task.fencing_token, work)
             if isinstance(result, Stale):
                 raise RuntimeError(f"a later attempt has come, with fencing token {result.token}")
