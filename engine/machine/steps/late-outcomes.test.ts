@@ -141,7 +141,8 @@ test('STEP-9: a later attempt keeps its own result, and does not act on its own 
 
 test('STEP-9: a dead letter keeps a late result for its redrive, unless it gets a new key', () => {
   const shard = startJob()
-  loseAttempt(shard)
+  // The first loss is free (ATTEMPT-8).
+  for (const _ of [1, 2]) loseAttempt(shard)
   const late = loseAttempt(shard)
   assert.equal(shard.task('job').state, 'FAILED')
   late('a', result(1))

@@ -59,7 +59,7 @@ test('jobs that lose their worker together run apart only the second time (ATTEM
     assert.deepEqual(await loseWorker(), [])
     await scene.createTasks('alone', 1, twice)
     await poll(scene)
-    assert.deepEqual(await loseWorker(), [[1, true]])
+    assert.deepEqual(await loseWorker(), [[0, false]])
   }))
 
 test('the task that is leased with a result does not wait for the shard of that result', () =>
