@@ -33,6 +33,8 @@ interface Version {
 interface Input {
   readonly from: Version['revision']
   readonly atMs: number
+  /** Whether its producer's version had been declared by then. */
+  readonly wasDeclared: boolean
   readonly fails: boolean
   readonly cents?: number
 }
@@ -107,6 +109,7 @@ class Deploys {
     const input: Input = {
       from: version.revision,
       atMs: clock.now().getTime(),
+      wasDeclared: version.isDeclared,
       fails: random.pick([true, false, false]),
       ...(job.cents !== 'unknown' && { cents: 5 }),
     }
@@ -165,6 +168,8 @@ class Deploys {
       else {
         if (job?.cents === 'unknown' && 'cents' in input) {
           assert.ok(hasWaited || input.from === 'old', 'a new argument was dropped too soon')
+          const wasDeclared = input.from === 'new' && input.wasDeclared
+          assert.ok(!wasDeclared, 'JOB-9: the argument of a newer declaration was dropped')
         }
         const failed = { message: 'declined', permanent: true }
         if (job && input.fails) await client.call('FailTask', { report, failed })

@@ -24,7 +24,7 @@ async function openRefunds(t: TestContext) {
     const app = application({ name: 'shop', jobs: [refund], client })
     const log = (level: string, text: string): void => void (level !== 'INFO' && said.push(text))
     const work = () => schedd.work(app, { log, onHandlerError: (e) => void said.push(String(e)) })
-    return { refund, work, declare: () => app.declare() }
+    return { refund, work, start: () => app.start({ log }), declare: () => app.declare() }
   }
   const stateOf = async ({ id }: { id: string }) => (await client.getTask(id)).state
   /** Lets time pass while the queue is paused, which saves four refusals of a task a minute. */
@@ -56,7 +56,7 @@ test('CLIENT-35: a new argument waits for its worker, and is dropped only in the
   assert.deepEqual([await stateOf(early), said], ['RETRYING', []])
   assert.match(problems[0]?.detail ?? '', /has no field cents/)
   const explained = await client.call('ExplainTask', { taskId: early.id })
-  assert.match(JSON.stringify(explained), /can read its input: the job refund has no field cents/)
+  assert.match(JSON.stringify(explained), /of another version: the job refund has no field cents/)
 
   await skip(5)
   assert.equal(await early.result(), '{"order":2} application/json')
@@ -136,6 +136,33 @@ test('JOB-4: an argument that a deploy has removed delays nothing', async (t) =>
   assert.equal(await run.result(), '{"order":1} application/json')
   const { attemptCount, snoozeCount, contentType } = await client.getTask(run.id)
   assert.deepEqual([attemptCount, snoozeCount, contentType], [1, 0, 'application/json'])
+})
+
+test('JOB-9: the argument of a rolled-back version is never dropped', async (t) => {
+  const { client, clock, define, stateOf, skip } = await openRefunds(t)
+  const [old, next] = [define(order), define(withCents)]
+  for (const version of [old, next, old]) await version.declare()
+  const enqueue = (wait: '1s' | '1d' | '2d') =>
+    next.refund.enqueue({ order: 1, cents: 5 }, { in: wait })
+  const [soon, late, later] = [await enqueue('1s'), await enqueue('1d'), await enqueue('2d')]
+  const whole = await next.refund.enqueue({ order: 2 })
+  await using worker = await old.start()
+  await skip(10)
+  assert.deepEqual([await stateOf(soon), await stateOf(whole)], ['RETRYING', 'COMPLETED'])
+  await skip(24 * 60)
+  // This version comes after the one with the argument, but descends from the one without it.
+  await worker.stop()
+  await using fixed = await define(order.extend({ note: z.string().optional() })).start()
+  await skip(24 * 60)
+  for (const { id } of [soon, late, later]) {
+    const { state, lastError } = await client.getTask(id)
+    assert.deepEqual([state, lastError?.errorType], ['FAILED', 'UnknownField'])
+  }
+  await fixed.stop()
+  await next.work()
+  await client.call('RedriveDeadLetter', { taskId: late.id })
+  await clock.advance('2s')
+  assert.equal(await late.result(), '{"order":1,"cents":5} application/json')
 })
 
 test('JOB-4: a field that neither side declares delays nothing', async (t) => {

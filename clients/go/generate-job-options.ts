@@ -50,6 +50,11 @@ type JobOptions struct {
 ${render(declareOption, 'job')}
 	// HasFailureHandler makes producers request a call of the [Definition.OnFailure] handler.
 	HasFailureHandler bool
+	// ExemptWaits names the waits for signals that this code has removed, or before which it has
+	// inserted a step. A job that has stored any other wait begins no step until its handler has
+	// asked for that wait, since the code may be too old to know it. A name that ends in "*" stands
+	// for all with that beginning.
+	ExemptWaits []string
 	// RetryOn says which errors are worth another attempt. Any other error or panic makes the task a
 	// dead letter at once. It is not asked about [RetryAfter], [Snooze], or an attempt that was told
 	// to stop. By default all errors are retried.

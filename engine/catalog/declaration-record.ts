@@ -109,6 +109,19 @@ export function listDeclarations(
 
 export const isWaiting = ({ state }: StoredDeclaration): boolean => state === undefined
 
+/**
+ * Returns whether an older revision has been in force after this one. A record is written when it
+ * is applied and when it is replaced, so the versions of the records give the order of those events.
+ */
+export function wasRolledBack(
+  { state, order = Infinity, record }: StoredDeclaration,
+  all: readonly StoredDeclaration[],
+): boolean {
+  const isOlderAndLater = (other: StoredDeclaration): boolean =>
+    !isWaiting(other) && (other.order ?? Infinity) < order && other.record.version > record.version
+  return state === 'replaced' && all.some(isOlderAndLater)
+}
+
 /** Returns whether the declaration announces a revision whose workers should connect soon. */
 export function isRollingOut(declaration: StoredDeclaration, nowMs: number): boolean {
   const { isAhead, record } = declaration

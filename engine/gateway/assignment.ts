@@ -20,6 +20,7 @@ import {
 import { stepToWire } from '#engine/shard/step-output'
 import { findReportedWait } from '#engine/api/tasks/groups/awaited-tasks'
 import { countLostWorkers } from './lost-workers.ts'
+import { listRequiredWaits } from './required-waits.ts'
 import { readsUnsetMarker, removeUnsetMarker } from './unset-marker.ts'
 import {
   isLastingDifference,
@@ -51,6 +52,7 @@ export function buildAssignment(
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
     lostWorkerCount: countLostWorkers(task),
     steps: steps.map((step) => stepToWire({ ...step, log: [] }, true)),
+    requiredWaits: listRequiredWaits(task, steps),
     stepScope: '',
     acceptsRunningSteps: false,
     acceptsStepSequence: false,

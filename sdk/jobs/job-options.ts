@@ -91,6 +91,7 @@ const checkDeclarationFields = shape<Declaration>({
   ...defaultFields,
   concurrencyKey: textOr(callable),
   once: store,
+  exemptWaits: listOf(text),
   batch: shape<JobBatch>({ size: whole, wait: duration }),
   digest: shape<JobDigest<unknown>>({ key: callable, wait: duration, max: whole }),
   ...whenFields,

@@ -131,6 +131,12 @@ export interface JobSettings<Given, Input, Transaction> extends JobDefaults, Whe
    * `context.transaction` are committed only once, even if the job is delivered again.
    */
   readonly once?: DedupeStore<Transaction>
+  /**
+   * The waits for signals that this code has removed, or before which it has inserted a step. A job
+   * that has stored any other wait begins no step until its handler has asked for that wait, since
+   * the code may be too old to know it. A name that ends in `*` stands for all with that beginning.
+   */
+  readonly exemptWaits?: readonly string[] | undefined
 }
 
 /** The options of one call. They override the job's, except that labels are merged. */

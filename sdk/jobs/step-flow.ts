@@ -11,7 +11,8 @@
 import type { Timer } from '../base/clock.ts'
 import { Suspension } from '../worker/worker-outcomes.ts'
 import type { LendableSlot } from '../worker/worker-slots.ts'
-import type { Grace, StepOrder, Ticket } from './step-order.ts'
+import type { Grace } from './step-guard.ts'
+import type { StepOrder, Ticket } from './step-order.ts'
 
 /** What a step returns if the handler must not continue from it in this pass. */
 export const unsettled: unique symbol = Symbol('unsettled')

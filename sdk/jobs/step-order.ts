@@ -7,7 +7,8 @@
 //   CLIENT-62. A replay waits for a branch that has not begun yet, but only while a stored outcome
 //       is unclaimed. Only goroutines and Python's threads can begin that late.
 
-import type { StartTimer, Timer } from '../base/clock.ts'
+import type { Timer } from '../base/clock.ts'
+import type { Grace, StepGuard } from './step-guard.ts'
 import type { StepJournal } from './step-journal.ts'
 
 /** A step that the handler has asked for. */
@@ -22,18 +23,13 @@ export interface Ticket {
   position?: number
 }
 
-/** How long a handler may do other things than steps while one of its branches waits. */
-export interface Grace {
-  readonly ms: number
-  readonly startTimer: StartTimer
-}
-
 export class StepOrder {
   /** True if some branch may be between two steps, for example because it awaits a file. */
   mayHaveBranches = false
   /** The handler has got past the steps that it asked for in this turn, so their names are free. */
   passedTurn = -1
   readonly #journal: StepJournal
+  readonly #guard: StepGuard
   readonly #grace: Grace
   #turn = 0
   #openCount = 0
@@ -46,8 +42,9 @@ export class StepOrder {
   #answering: Ticket | undefined
   readonly #queue: { readonly ticket: Ticket; position: number; resume(): void }[] = []
 
-  constructor(journal: StepJournal, grace: Grace) {
+  constructor(journal: StepJournal, guard: StepGuard, grace: Grace) {
     this.#journal = journal
+    this.#guard = guard
     this.#grace = grace
     this.#patienceMs = grace.ms
     this.#nextPosition = journal.storedCount
@@ -94,12 +91,19 @@ export class StepOrder {
   /** Stops waiting for steps that the handler has not asked for, because it takes no more. */
   hurry(): void {
     this.#patienceMs = 0
+    this.#guard.release('abandoned')
     this.#schedule()
   }
 
+  /** Records that the handler has asked for a step, which a later outcome may have waited for. */
+  noteClaim(name: string): void {
+    if (this.#guard.noteClaim(name)) this.#schedule()
+  }
+
   #hasGapBefore(position: number): boolean {
-    const isPatient = this.mayHaveBranches && this.#patienceMs >= 1
-    return isPatient && this.#journal.hasUnclaimedOutcome(this.#lastPosition + 1, position)
+    if (!this.mayHaveBranches || this.#patienceMs < 1) return false
+    if (this.#guard.hasUnclaimedWaitBefore(position)) return true
+    return this.#journal.hasUnclaimedOutcome(this.#lastPosition + 1, position)
   }
 
   #schedule(): void {

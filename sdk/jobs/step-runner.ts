@@ -1,5 +1,6 @@
 // Implements `context.step` for one attempt. step-journal.ts names the steps, step-order.ts lets
-// them answer in turn, step-store.ts sends them, and step-flow.ts decides when the attempt ends.
+// them answer in turn, step-guard.ts holds back those that would pass a wait, step-store.ts sends them,
+// and step-flow.ts decides when the attempt ends.
 //   CLIENT-41. A step answers its handler only after its outcome is committed, and with what a
 //       later attempt would read from the stored step.
 
@@ -26,6 +27,7 @@ import { readResult } from './payloads.ts'
 import type { AfterJson } from './standard-schema.ts'
 import { convertRefusal, rebuildStepError, rememberErrorClass } from './step-errors.ts'
 import { StepFlow, unsettled } from './step-flow.ts'
+import { StepGuard } from './step-guard.ts'
 import { hasEnded, StepJournal, type StepKind, type StoredStep } from './step-journal.ts'
 import { findUnknownOptions, formatUnknownOptions, type StepMethod } from './step-options.ts'
 import { StepOrder, type Ticket } from './step-order.ts'
@@ -69,6 +71,7 @@ export class StepRunner implements Steps {
   readonly #context: RenewableContext
   readonly #assigned: Assigned | undefined
   readonly #journal: StepJournal
+  readonly #guard: StepGuard
   readonly #order: StepOrder
   readonly #flow: StepFlow
   readonly #store: StepStore
@@ -80,7 +83,9 @@ export class StepRunner implements Steps {
     this.#context = context
     this.#assigned = assigned
     this.#journal = new StepJournal(assigned?.steps ?? [])
-    this.#order = new StepOrder(this.#journal, grace)
+    const { exemptWaits = [] } = job.declaration
+    this.#guard = new StepGuard(assigned?.requiredWaits ?? [], exemptWaits, grace)
+    this.#order = new StepOrder(this.#journal, this.#guard, grace)
     this.#flow = new StepFlow(this.#order, grace, assigned?.slot)
     this.#store = new StepStore(job.client, context, () => this.#renewAttempts())
   }
@@ -220,9 +225,12 @@ export class StepRunner implements Steps {
       const claimed = this.#journal.claim(given, kind, moment)
       const { stored } = claimed
       name = claimed.name
+      this.#order.noteClaim(name)
       if (stored?.state === 'STEP_STATE_WAITING') return unsettled
-      if (hasEnded(stored)) await this.#order.awaitTurn(ticket, stored.position)
+      if (hasEnded(stored))
+        await this.#guard.whileReplaying(this.#order.awaitTurn(ticket, stored.position))
       else {
+        if (!this.#guard.isOpen && !(await this.#awaitRequiredWaits(name))) return unsettled
         // Without a wait, the function begins in the turn in which the handler has asked for it.
         const isBack = kind !== 'RUN' || this.#flow.takeSlotBack()
         const hasSlot = isBack === true || (await isBack)
@@ -237,6 +245,16 @@ export class StepRunner implements Steps {
       if (error instanceof StepFailed) throw error
       return this.#flow.stop(error)
     }
+  }
+
+  /** Returns false if the pass has ended first. Throws UnknownWait after the grace (CLIENT-63). */
+  async #awaitRequiredWaits(name: string): Promise<boolean> {
+    const end = await this.#guard.hold()
+    if (end !== 'unknown') return end === 'claimed'
+    const error = this.#guard.buildError(name)
+    const what = `the job ${this.#job.name} (${this.#context.task.taskId}) goes back to other workers`
+    this.#job.warnOnce('wait', `${what}: ${error.message}`)
+    throw error
   }
 
   #checkJob(name: string): void {

@@ -15,9 +15,9 @@ import {
   decodedPayload,
   NonRetryableError,
   errorToOutcome,
+  givesTaskBack,
   type ReportedOutcome,
   Snooze,
-  UnknownField,
   UnretriedError,
 } from './worker-outcomes.ts'
 import { AttemptOutput, createLog, formatLogValue, type OutputMirror } from './worker-output.ts'
@@ -65,7 +65,7 @@ export interface HandlerTraits {
 
 export type Assigned = Pick<
   MessageOutputs['WorkerAssignment'],
-  'inputForm' | 'mayIgnoreFields' | 'steps' | 'stepScope' | 'acceptsStepSequence'
+  'inputForm' | 'mayIgnoreFields' | 'steps' | 'requiredWaits' | 'stepScope' | 'acceptsStepSequence'
 > & {
   /** Tells the worker that a stored step has made this attempt count as the first. */
   readonly renewAttempts: () => void
@@ -287,7 +287,7 @@ export class WorkerAttempt {
    * neither is stopping on an aborted signal, unless the cause was a timeout.
    */
   private isFailure(thrown: unknown): boolean {
-    if (thrown instanceof UnknownField) return false
+    if (givesTaskBack(thrown)) return false
     const reason = this.abortReason
     if (reason === undefined || reason.cause === 'TIMED_OUT') return !(thrown instanceof Snooze)
     const isAbort = isCausedBy(thrown, reason) || isCausedBy(thrown, this.stopping.reason)
@@ -314,6 +314,7 @@ export class WorkerAttempt {
       inputForm,
       mayIgnoreFields,
       steps,
+      requiredWaits: this.assignment.requiredWaits,
       stepScope,
       acceptsStepSequence,
       renewAttempts,
@@ -378,7 +379,7 @@ function describeProcessSpan(task: WorkerTask<never>, context: WorkerContext): P
     },
     traceContext: context.traceContext,
     isInRequest: false,
-    isFailure: (thrown) => !(thrown instanceof Snooze || thrown instanceof UnknownField),
+    isFailure: (thrown) => !(thrown instanceof Snooze || givesTaskBack(thrown)),
   }
 }
 

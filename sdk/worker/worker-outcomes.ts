@@ -51,6 +51,16 @@ export class UnknownField extends UnreadablePayload {
   override readonly name: string = 'UnknownField'
 }
 
+/** The handler would begin a step without having asked for a stored wait, so its job goes back. */
+export class UnknownWait extends UnreadablePayload {
+  override readonly name: string = 'UnknownWait'
+}
+
+/** Returns whether an error only gives a task back, and so is no failure of its handler. */
+export function givesTaskBack(thrown: unknown): boolean {
+  return thrown instanceof UnknownField || thrown instanceof UnknownWait
+}
+
 /** Makes a handler's error permanent. The error keeps its own type, message and stack. */
 export class UnretriedError extends NonRetryableError {
   readonly thrown: unknown

@@ -35,6 +35,7 @@ async function runStopped(
     mayLeaseNext: false,
     lostWorkerCount: 0,
     inputForm: '',
+    requiredWaits: [],
     mayIgnoreFields: false,
     steps: [],
     stepScope: '',

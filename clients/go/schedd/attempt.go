@@ -39,6 +39,7 @@ type assignment struct {
 	LostWorkerCount     int
 	MayLeaseNext        bool
 	Steps               []JobStep
+	RequiredWaits       []requiredWait
 	StepScope           string
 	AcceptsStepSequence bool
 }
@@ -88,7 +89,7 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			mayIgnoreFields: leased.MayIgnoreFields,
 			steps: &steps{
 				scope: leased.StepScope, assigned: leased.Steps, refusal: noStepsHere,
-				acceptsSequence: leased.AcceptsStepSequence,
+				acceptsSequence: leased.AcceptsStepSequence, guard: stepGuard{unclaimed: leased.RequiredWaits},
 			},
 		},
 	}
@@ -261,7 +262,7 @@ func (a *attempt) handle(ctx context.Context) report {
 		a.worker.config.OnError(fmt.Errorf(format, a.taskID, cause))
 	}
 	hasObeyed := cause != nil && cause != ErrAttemptTimedOut && errors.Is(failure, cause)
-	if outcome.verb == ":fail" && !hasObeyed && !isUnknownField(failure) {
+	if outcome.verb == ":fail" && !hasObeyed && !givesTaskBack(failure) {
 		a.worker.config.OnHandlerError(a.job, failure)
 	}
 	// After an abort, any error is assumed to result from the abort, except for Permanent and

@@ -105,9 +105,9 @@ func (d *Definition[In, Out]) checkForm(job *Job, payload []byte) error {
 	return nil
 }
 
-// isUnknownField returns whether an error only gives a task back, and so is no handler's failure.
-func isUnknownField(err error) bool {
+// givesTaskBack returns whether an error only gives a task back, and so is no handler's failure.
+func givesTaskBack(err error) bool {
 	_, isUnreadable := errors.AsType[*unreadableError](err)
 	typed, isTyped := errors.AsType[*typedError](err)
-	return isUnreadable && isTyped && typed.errorType == unknownFieldType
+	return isUnreadable && isTyped && (typed.errorType == unknownFieldType || typed.errorType == unknownWaitType)
 }

@@ -144,6 +144,7 @@ func (d *Definition[In, Out]) register(app *Application, transact transactor, ha
 				return d.encodeResult(job, setup, result), nil
 			}
 			job.steps.allow(setup.retryOn, transact != nil)
+			job.steps.guard.exempt(d.options.ExemptWaits)
 			if transact == nil {
 				return work(nil)
 			}
@@ -172,8 +173,8 @@ func (d *Definition[In, Out]) readInputs(ctx context.Context, job *Job) ([]In, e
 	return inputs, nil
 }
 
-// unreadableError means that the job's function was not called, because the payload does not fit
-// this version of it. The server then offers the task to workers of other versions.
+// unreadableError means that the job has done no work, because its payload or its stored waits do
+// not fit this version of it. The server then offers the task to workers of other versions.
 type unreadableError struct{ error }
 
 func (e *unreadableError) Unwrap() error { return e.error }

@@ -52,6 +52,7 @@ type steps struct {
 
 	mutex     sync.Mutex
 	order     stepOrder
+	guard     stepGuard
 	positions map[string]int
 	uses      map[string]nameUse
 	// working counts the functions of steps that each goroutine is running.
@@ -83,11 +84,13 @@ func driveSteps[Out any](ctx context.Context, job *Job, handle func(context.Cont
 	quarter := cmp.Or(job.Task.AttemptTimeout, time.Hour) / 4
 	s.root.goroutine, s.grace, s.branchWaitLimit = readGoroutineID(), min(graceMax, quarter), min(branchWaitMax, quarter)
 	s.order.lastGoroutine, s.order.patience, s.order.startPatience = s.root.goroutine, s.grace, s.grace/4
+	s.useProof()
 	result, err := callThrough(ctx, nil, nil, handle)
 	s.mutex.Lock()
 	s.endPass(nil)
 	s.mutex.Unlock()
 	s.busy.Wait()
+	job.concludeGuard()
 	err = cmp.Or(s.findFailure(), err)
 	// The cluster has to know which step's failure ends the job, so that a redrive retries it.
 	if failed, ok := errors.AsType[*StepFailed](err); len(s.uses) > 0 && ok && s.uses[failed.Step].count > 0 {
@@ -187,6 +190,9 @@ func (j *Job) replayOrAct(ctx context.Context, given string, kind StepKind, t *t
 	// A context that had already ended may only be a leftover, which the function ignores. The
 	// handler's own is not asked, because that would count as a check by the handler (CLIENT-25).
 	wasLive := ctx != context.Context(s.watch) && ctx.Err() == nil
+	if !s.awaitRequiredWaits(name) {
+		return ErrSuspended
+	}
 	s.awaitReplay(t)
 	hasSlot := kind != StepKindRun || s.slot.takeBack(s.watch.inner, s.grace)
 	switch {
@@ -344,6 +350,7 @@ func (s *steps) endPass(err error) {
 	s.isOver, s.failure, s.order.patience = true, cmp.Or(s.failure, err), 0
 	s.root.isHalted.Store(err != nil)
 	s.order.wakeUntil(math.Inf(1))
+	s.guard.wakeHeld()
 	if s.parked != nil {
 		close(s.parked)
 		s.slot.recallAfter(s.grace)

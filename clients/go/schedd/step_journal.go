@@ -64,6 +64,9 @@ func (s *steps) claim(name string, kind StepKind, t *ticket) (_ string, stored J
 			s.order.wakeUntil(float64(s.findFirstUnclaimed()))
 		}
 	}
+	if s.guard.noteClaim(name) {
+		s.order.wakeFirst()
+	}
 	return name, stored, nil
 }
 

@@ -146,7 +146,7 @@ func (s *steps) awaitTurn(t *ticket, isAnswer bool) {
 			s.pause(t.wake, nil)
 			continue
 		}
-		turn, hasGap := o.turn, s.hasUnclaimedOutcome(o.nextPosition, t.position)
+		turn, hasGap := o.turn, s.hasUnclaimedOutcome(o.nextPosition, t.position) || s.guard.hasUnclaimedWaitBefore(t.position)
 		// A goroutine that comes back for another step has reacted to the last answer.
 		isCalm := t.goroutine == o.lastGoroutine || !isAnswer && o.isSettled
 		switch {
@@ -190,7 +190,7 @@ func (s *steps) answer(t *ticket, hasFailed bool) {
 		o.firstOpenTurn = o.turn + 1
 	}
 	if slices.Contains(o.queue, t) && t.position < float64(len(s.assigned)) {
-		o.nextPosition = int(t.position) + 1
+		o.nextPosition, s.guard.progressedAt = int(t.position)+1, time.Now()
 	}
 	o.turn, o.lastGoroutine, o.isSettled = o.turn+1, t.goroutine, false
 }

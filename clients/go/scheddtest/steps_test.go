@@ -208,3 +208,36 @@ func TestSleepingBranchReleasesWhatOthersAwait(t *testing.T) {
 		}
 	}
 }
+
+// A branch holds the semaphore for its new step, so the others cannot reach their stored waits.
+func TestWaitsBehindSemaphore(t *testing.T) {
+	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
+		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
+	}
+	cluster, app := scheddtest.Start(t, "--attempt-wait", "1m"), &schedd.Application{Name: "reviews"}
+	review := schedd.Define[none, int]("review", schedd.JobOptions{Timeout: 2 * time.Second})
+	review.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (count int, _ error) {
+		var turn sync.Mutex
+		ask := func(name string) func(context.Context) error {
+			return func(ctx context.Context) error {
+				turn.Lock()
+				defer turn.Unlock()
+				if _, _, err := schedd.WaitFor[bool](ctx, job, name, time.Hour); err != nil {
+					return err
+				}
+				one, err := schedd.RunStep(ctx, job, "thank-"+name, func(context.Context, *schedd.Job) (int, error) { return 1, nil })
+				count += one
+				return err
+			}
+		}
+		err := job.Parallel(ctx, ask("ada"), ask("bob"), ask("cy"))
+		return count, err
+	})
+	cluster.Work(app)
+	handle := must(review.Enqueue(t.Context(), app.Client, none{}))
+	read := func() *schedd.Task { return must(app.Client.Tasks.Get(t.Context(), handle.ID)) }
+	catchUp(t, cluster, func() bool { return read().Snoozed })
+	cluster.Advance(time.Hour + 10*time.Second)
+	catchUp(t, cluster, func() bool { return !read().EndTime.IsZero() })
+	expect(t, must(handle.Result(t.Context())), "3")
+}

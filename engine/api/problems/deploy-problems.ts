@@ -105,10 +105,10 @@ export function findUnreadableTasks(queue: QueueTotals, { nowMs }: ProblemInputs
   const example = reason === undefined ? '' : ` One says: ${reason}.`
   const words = (): ProblemText => ({
     title: `${formatCount(count, 'task waits', 'tasks wait')} for another version in queue ${id}`,
-    detail: `Its workers would refuse the input of ${jobs}, or ignore a part of it.${example}`,
+    detail: `Its workers cannot read the whole input of ${jobs}, or do not know a wait.${example}`,
     remedy:
-      "Start workers of the producer's version, or pause the queue. Otherwise the tasks fail, or " +
-      'run without that part, within about 15 minutes.',
+      'Start workers of the version that knows it, or pause the queue. Otherwise the tasks fail ' +
+      'within about 15 minutes, or run without a field that no newer version has declared.',
     command: `worker list --queue ${id}`,
   })
   const subject = queueSubject(queue, 'unreadable')

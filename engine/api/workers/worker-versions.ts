@@ -1,5 +1,7 @@
 // Finds out which versions of an application could read a task that one of its workers could not.
 // A worker's labels give its version. The shard's leader decides what follows (JOB-4).
+//   JOB-9. A task whose form belongs to a newer or a rolled-back declaration never runs without one
+//       of its fields, however late it comes. Only a deploy that moves forward removes a field.
 
 import {
   buildDeclarationKey,
@@ -11,11 +13,13 @@ import {
   revisionLabel,
   rolloutMsMax,
   type StoredDeclaration,
+  wasRolledBack,
 } from '#engine/catalog/declaration-record'
 import { applicationLabel } from '#engine/catalog/job-record'
 import { detectLanguage, findDeployTime, listSeenForms } from '#engine/catalog/seen-forms'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { chainedContentType, readInputForm, stepFormKey } from '#engine/kernel/input-form'
+import { unknownField, unknownWait } from '#engine/dispatch/workers/unreadable-tasks'
 import type { HeldTask, WorkerVersions } from '#engine/dispatch/workers/work-calls'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import { specToWire } from '#engine/shard/codec/task-spec'
@@ -29,8 +33,6 @@ type Labels = Readonly<Record<string, string>>
 /** The label for a change of code that does not change the declaration, and so the revision. */
 const versionLabel = 'schedd/version'
 const readTimeoutMs = 5_000
-/** The error type of a worker that could run the task only by ignoring a field of its input. */
-const unknownField = 'UnknownField'
 
 export interface WorkerIdentity {
   readonly labels: Labels
@@ -107,7 +109,8 @@ export function createVersionFinder(
       namespace,
       labels[applicationLabel] ?? '',
     )
-    const canIgnoreFields = report.details?.errorType === unknownField
+    const errorType = report.details?.errorType
+    const lacksField = errorType === unknownField
     const form = readFormOfTask(task)
     const hasForm = (one: StoredDeclaration): boolean =>
       outlineOf(one).jobs.get(wanted.handler)?.form === form
@@ -116,29 +119,64 @@ export function createVersionFinder(
     for (const declaration of declarations) {
       const { revision } = declaration
       const hasWorkers = serving.some((worker) => worker.labels[revisionLabel] === revision)
-      const mayHelp = !canIgnoreFields || hasForm(declaration)
+      const mayHelp = !lacksField || hasForm(declaration)
       if (!hasWorkers && mayHelp && isRollingOut(declaration, context.clock.wallMs()))
         others.add(revision)
     }
-    const versions = { own: formatVersion(labels), others: [...others], canIgnoreFields }
+    const known = { own: formatVersion(labels), others: [...others] }
+    // A revision does not cover the handler's code, so workers that know the wait may look like
+    // this one. And an overloaded handler that has only missed its grace gets further tries.
+    if (errorType === unknownWait) return { ...known, patienceMs: rolloutMsMax }
     const own = declarations.find(({ revision }) => revision === labels[revisionLabel])
+    const sources = lacksField ? listSourcesOfField(task, declarations, own) : []
+    if (isFieldRequired(sources, declarations, own)) {
+      const declaredMs = sources.map(({ record }) => record.updatedMs)
+      const sinceMs = Math.max(await findInputTime(context, task), ...declaredMs)
+      return { ...known, expectedUntilMs: sinceMs + rolloutMsMax }
+    }
+    const versions = { ...known, canIgnoreFields: lacksField }
     // An undeclared worker's form is unknown, but it is another if the worker reports such a field.
-    const isOtherForm = own === undefined ? canIgnoreFields : !hasForm(own)
+    const isOtherForm = own === undefined ? lacksField : !hasForm(own)
     if (form === '' || !isOtherForm) return versions
     // If only earlier deploys had the task's form, the field was removed on purpose. A task that
     // would fail instead is always worth the wait, since its producer may be part of a rollback.
-    const orders = declarations.filter(hasForm).map(({ order = Infinity }) => order)
-    const wasRemoved = orders.length > 0 && Math.max(...orders) < (own?.order ?? 0)
-    if (canIgnoreFields && wasRemoved) return versions
+    if (sources.length > 0) return versions
     // Even without a deploy step, a producer's workers should start soon after the producer.
     const inputMs = await findInputTime(context, task)
-    if (!canIgnoreFields) return { ...versions, expectedUntilMs: inputMs + rolloutMsMax }
+    if (!lacksField) return { ...versions, expectedUntilMs: inputMs + rolloutMsMax }
     // A field that no worker ever learns must not delay every task, so all tasks of a form share
-    // one wait. It begins again when a revision with that form is declared or rolled back.
-    const declaredMs = declarations.filter(hasForm).map(({ record }) => record.updatedMs)
-    const deployMs = Math.max(findFormTime(context, task, form, clientVersion), ...declaredMs)
+    // one wait.
+    const deployMs = findFormTime(context, task, form, clientVersion)
     return { ...versions, expectedUntilMs: Math.min(inputMs, deployMs) + rolloutMsMax }
   }
+}
+
+/** Lists the declarations whose producers may have written a field that `own` does not know. */
+function listSourcesOfField(
+  task: TaskRecord,
+  declarations: readonly StoredDeclaration[],
+  own: StoredDeclaration | undefined,
+): StoredDeclaration[] {
+  const formIn = (one: StoredDeclaration): string =>
+    outlineOf(one).jobs.get(task.definition.extra?.handler ?? '')?.form ?? ''
+  const form = readFormOfTask(task)
+  if (form === '') return []
+  if (own === undefined || formIn(own) !== form)
+    return declarations.filter((one) => formIn(one) === form)
+  // A digest names only the form of its first event, and any other version may have added the rest.
+  const isDigest = task.extra?.collected !== undefined
+  return isDigest ? declarations.filter((one) => ![form, ''].includes(formIn(one))) : []
+}
+
+/** Returns whether nothing shows that the worker's revision has removed the field (JOB-9). */
+function isFieldRequired(
+  sources: readonly StoredDeclaration[],
+  declarations: readonly StoredDeclaration[],
+  own: StoredDeclaration | undefined,
+): boolean {
+  const isNewer = ({ order = Infinity }: StoredDeclaration): boolean => order >= (own?.order ?? 0)
+  if (sources.some(isNewer)) return true
+  return sources.length > 0 && sources.every((one) => wasRolledBack(one, declarations))
 }
 
 type Catalog = Pick<ServiceContext, 'store' | 'clock'>

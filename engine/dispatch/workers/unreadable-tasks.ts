@@ -1,10 +1,11 @@
 // Decides what happens to a task whose payload a worker could not read whole. During a deploy,
 // workers of two versions serve the same queue, and often only one of them understands a payload.
-// The other finds it invalid, or would have to ignore one of its fields.
+// The other finds it invalid, or would have to ignore one of its fields. A job whose stored wait
+// for a signal is unknown to a worker's code is treated alike.
 //   JOB-4. Such a task waits until every version that could take it has refused it, and no fitting
 //       worker is expected any more. Until then it is postponed for at least a second each time,
-//       and uses up no attempt. It then runs without the field if any version can do that, and
-//       otherwise it fails. Its start deadline holds throughout.
+//       and uses up no attempt. It then runs without the field if any version may do that
+//       (JOB-9), and otherwise it fails. Its start deadline holds throughout.
 //
 // The refusals are kept in the leader's memory only. A new leader offers the task to each version
 // once more, which costs a little time and nothing else.
@@ -13,6 +14,11 @@ import type { AttemptReport } from '#engine/delivery/attempt'
 import { ageBeginsMs, hasEnded, siblingKey, type TaskRecord } from '#machine'
 import type { WorkerVersions } from './work-calls.ts'
 
+/** The error type of a worker that could run the task only by ignoring a field of its input. */
+export const unknownField = 'UnknownField'
+/** The error type of a worker whose handler has not asked for a stored wait for a signal. */
+export const unknownWait = 'UnknownWait'
+
 /** The tasks of one job that wait for a worker which can read them. */
 export interface UnreadableCount {
   /** The queue as `namespace/queue`. */
@@ -20,7 +26,7 @@ export interface UnreadableCount {
   readonly handler: string
   readonly count: number
   readonly sinceMs: number
-  /** Names a field that a worker would ignore, or is ''. */
+  /** Names a field or a wait that a worker does not know, or is ''. */
   readonly reason: string
 }
 
@@ -53,7 +59,7 @@ interface Refusals {
   readonly hasUntried: boolean
   readonly queue: string
   readonly handler: string
-  /** The last worker's message, if it has only named a field that it would ignore. */
+  /** The last worker's message, if it has only named a field or a wait. */
   readonly reason: string
 }
 
@@ -70,7 +76,7 @@ export class UnreadableTasks {
   decide(
     task: TaskRecord,
     report: AttemptReport,
-    { own, others, canIgnoreFields = false, expectedUntilMs = 0 }: WorkerVersions,
+    { own, others, canIgnoreFields = false, expectedUntilMs = 0, patienceMs = 0 }: WorkerVersions,
     nowMs: number,
   ): AttemptReport {
     const { waitMsMin, waitMsMax, refusedMsMax } = unreadableLimits
@@ -80,7 +86,7 @@ export class UnreadableTasks {
     this.#refusals.delete(task.number)
     versions.set(own, canIgnoreFields)
     const hasUntried = others.some((one) => !versions.has(one))
-    const isExhausted = !hasUntried && nowMs >= expectedUntilMs
+    const isExhausted = !hasUntried && nowMs >= Math.max(expectedUntilMs, firstMs + patienceMs)
     const isWaived = isExhausted || nowMs - firstMs > refusedMsMax
     if (isWaived && ![own, ...others].some((one) => versions.get(one))) return report
     if (this.#makeRoom()) {
@@ -95,7 +101,7 @@ export class UnreadableTasks {
         isWaived,
         hasUntried,
         // The message about an invalid input may quote it, and problems must not show payloads.
-        reason: canIgnoreFields ? report.error.slice(0, unreadableLimits.reasonCharsMax) : '',
+        reason: namesOnlyCode(report) ? report.error.slice(0, unreadableLimits.reasonCharsMax) : '',
       })
       // The task is due again at once, though behind the others that are due. A worker that refuses
       // it even then must not get it back in a tight loop. An aging task is snoozed instead, which
@@ -162,6 +168,10 @@ export class UnreadableTasks {
     this.#refusals.set(number, refusals)
     return false
   }
+}
+
+function namesOnlyCode({ details }: AttemptReport): boolean {
+  return details?.errorType === unknownField || details?.errorType === unknownWait
 }
 
 /** Returns whether the task has used up half of its maximum age. */

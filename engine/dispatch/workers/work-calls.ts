@@ -175,6 +175,8 @@ export interface WorkerVersions {
   readonly canIgnoreFields?: boolean
   /** Until this time, a worker that has the form of the task's input may yet start. */
   readonly expectedUntilMs?: number
+  /** The task waits at least this long from its first refusal, even if all versions refuse it. */
+  readonly patienceMs?: number
 }
 
 export interface ReportedTask extends HeldTask {

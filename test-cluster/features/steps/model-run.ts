@@ -7,6 +7,7 @@ import { LateAnswers } from './late-answers.ts'
 import { StepLedger } from './ledger.ts'
 import { ModelWorker } from './model-worker.ts'
 import { ignoreRefusal, Operator, type Pace } from './operator.ts'
+import { endlessMs } from './programs.ts'
 
 const rootCount = 3
 const faultCount = 10
@@ -67,9 +68,10 @@ export class ModelRun {
     this.#startWorker()
     await this.#operator.heal()
     // A worker of an older release would postpone the job, which cannot be told from a fault.
-    for (const worker of this.#workers) if (worker.version <= 0) worker.stop()
+    for (const worker of this.#workers) if (worker.version <= 0 || worker.lacksWaits) worker.stop()
     await this.#operator.outwaitBackoff()
     await this.#deployBetweenSteps()
+    await this.#rollBackPastWait()
     const table = {
       stage: this.#scene,
       prng: this.#prng,
@@ -85,6 +87,25 @@ export class ModelRun {
     await this.#operator.enqueue({ taskId: 'deployed' }, [run('0'), run('1')])
     await this.#scene.waitUntil(() => this.#ledger.countWork('deployed', '0') > 0)
     this.#faults.deploy()
+    await this.#operator.heal()
+  }
+
+  /** Random rollbacks can all miss a job that wakes from a wait, and has a step to take next. */
+  async #rollBackPastWait(): Promise<void> {
+    const [scene, taskId] = [this.#scene, 'rolled-back']
+    await this.#operator.enqueue({ taskId }, [
+      { type: 'signal', name: '0', ms: endlessMs },
+      { type: 'run', name: '1', failureCount: 0, workMs: 0 },
+    ])
+    const readTask = async () => (await scene.call('GetTask', { taskId })).task
+    await scene.waitUntil(async () => (await readTask())?.steps?.signalCount === 1)
+    for (const worker of this.#workers) worker.stop()
+    this.#startWorker().lacksWaits = true
+    await scene.pass(5)
+    await scene.call('RunTask', { taskId })
+    await scene.pass(5)
+    for (const worker of this.#workers) worker.stop()
+    this.#startWorker()
     await this.#operator.heal()
   }
 
@@ -106,6 +127,7 @@ export class ModelRun {
       for (const worker of this.#workers) worker.stop()
       // The older worker stays beside the newer one, until the next kill or deploy.
       this.#startWorker(this.#prng.pick([0, -1]))
+      this.#startWorker().lacksWaits = true
       await this.#scene.pass(4)
       this.#startWorker()
     },
@@ -167,7 +189,9 @@ export class ModelRun {
     return `root-${this.#prng.range(0, rootCount)}`
   }
 
-  #startWorker(version = this.#version): void {
-    this.#workers.push(new ModelWorker(this.#scene, this.#ledger, version, this.#sleepStarts))
+  #startWorker(version = this.#version): ModelWorker {
+    const worker = new ModelWorker(this.#scene, this.#ledger, version, this.#sleepStarts)
+    this.#workers.push(worker)
+    return worker
   }
 }

@@ -16,7 +16,7 @@ import { type Handlers, WorkerAttempt } from '../../../sdk/worker/worker-attempt
 import type { Scene } from '#test-cluster/sim/scene'
 import type { PassEvent, StepLedger } from './ledger.ts'
 import { programJob, ProgramRun, type WorkerProcess } from './program-job.ts'
-import type { ProgramInput } from './programs.ts'
+import { type ProgramInput, removeSignalWaits } from './programs.ts'
 
 const slotCount = 3
 const ignore = (): void => {}
@@ -24,6 +24,8 @@ const reporting = { started: ignore, progress: () => true, overdue: ignore, fail
 const poll = { queues: ['default'], wait: { seconds: 3 }, leaseTtl: { seconds: 5 } }
 
 application({ name: 'model', jobs: [programJob] })
+
+type Assignment = MessageOutputs['WorkerAssignment']
 
 interface PassState {
   /** While this is set, the attempt sends no heartbeats. */
@@ -36,6 +38,8 @@ export class ModelWorker {
   readonly ledger: StepLedger
   readonly version: number
   isDead = false
+  /** If true, its code is from before the programs had waits for signals. */
+  lacksWaits = false
   stalledUntilMs = 0
   readonly #scene: Scene
   readonly #stopping = new AbortController()
@@ -70,7 +74,7 @@ export class ModelWorker {
     }
   }
 
-  async #attempt(assignment: MessageOutputs['WorkerAssignment']): Promise<void> {
+  async #attempt(assignment: Assignment): Promise<void> {
     const attempt = new WorkerAttempt(assignment, this.#stopping.signal)
     const { taskId, leaseToken } = attempt
     const report = { taskId, leaseToken }
@@ -82,6 +86,11 @@ export class ModelWorker {
       await this.#call('SnoozeTask', { report, snoozed: { delay: { seconds: 1 } } })
       return
     }
+    const waits = assignment.steps.filter(({ kind }) => kind === 'STEP_KIND_SIGNAL')
+    const areRequired = assignment.requiredWaits.length === waits.length
+    const isRedriven = Number(assignment.task?.redriveCount) > 0
+    this.ledger.check(areRequired || isRedriven, `CLIENT-63: ${taskId} may pass its waits`)
+    if (this.lacksWaits) return await this.#attemptWithoutWaits(attempt, assignment)
     const token = Number(leaseToken)
     if (!this.ledger.isOvertaken(taskId, token))
       this.ledger.confirmed.newestTokens.set(taskId, token)
@@ -92,8 +101,9 @@ export class ModelWorker {
       }
     }
     renew().catch(ignore)
-    attempt.outcome = await attempt.run(this.#buildHandlers(pass), reporting)
+    attempt.outcome = await attempt.run(this.#buildHandlers(pass, assignment), reporting)
     const { completed, failed, snoozed } = attempt.outcome
+    this.ledger.check(!failed?.unreadable, `CLIENT-63: a false alarm: ${failed?.message}`)
     if (failed?.interrupted) this.ledger.note('a stop between steps')
     if (completed) await this.#call('CompleteTask', { report, completed })
     if (failed) await this.#call('FailTask', { report, failed })
@@ -102,13 +112,38 @@ export class ModelWorker {
     if (!isStopped) this.ledger.checkUndisturbed(taskId, token)
   }
 
-  #buildHandlers(pass: PassState): Handlers {
+  /**
+   * Runs old code, which must begin no step. It would rightly skip a wait that is not stored yet,
+   * and may end without a new step. The model has no result for those cases, so it postpones them.
+   */
+  async #attemptWithoutWaits(attempt: WorkerAttempt, assignment: Assignment): Promise<void> {
+    const { taskId, leaseToken } = attempt
+    const report = { taskId, leaseToken }
+    const pass: PassState = { isBlocked: false, isDisturbed: false }
+    const { failed } =
+      assignment.requiredWaits.length === 0
+        ? {}
+        : await attempt.run(this.#buildHandlers(pass, assignment), reporting)
+    if (failed?.unreadable) {
+      this.ledger.note('an unknown wait')
+      await this.#call('FailTask', { report, failed })
+    } else await this.#call('SnoozeTask', { report, snoozed: { delay: { seconds: 1 } } })
+  }
+
+  #buildHandlers(pass: PassState, { steps }: Assignment): Handlers {
     const scene = this.#scene
     const added = Array.from({ length: this.version - 1 }, (_, at) => `version-${at + 2}`)
+    const firstSteps = this.version === 1 ? ['version-1'] : added
+    const isDone = (name: string): boolean =>
+      steps.some((step) => step.name === name && step.state === 'STEP_STATE_COMPLETED')
+    // Only a job that meets an inserted step is exempted, so that all others can raise false alarms.
+    const exemptWaits = this.lacksWaits || firstSteps.every(isDone) ? [] : ['*']
     const process: WorkerProcess = {
-      firstSteps: this.version === 1 ? ['version-1'] : added,
+      firstSteps,
       report: (event: PassEvent) => {
-        if (!this.isDead) this.ledger.record(event)
+        if (this.lacksWaits)
+          this.ledger.check(event.type !== 'work', `CLIENT-63: old code runs ${event.name}`)
+        else if (!this.isDead) this.ledger.record(event)
       },
       work: async (ms, stalls) => {
         pass.isBlocked = stalls
@@ -122,8 +157,11 @@ export class ModelWorker {
         this.ledger.check(scene.nowMs >= fromMs + ms, `STEP-4: the sleep ${step} has ended early`)
       },
     }
-    const run = (input: unknown, context: unknown): Promise<string> =>
-      new ProgramRun(process, input as ProgramInput, context as RunContext).finish()
+    const run = (given: unknown, context: unknown): Promise<string> => {
+      const input = given as ProgramInput
+      const program = this.lacksWaits ? removeSignalWaits(input.program) : input.program
+      return new ProgramRun(process, { ...input, program }, context as RunContext).finish()
+    }
     const call = (method: 'SaveStep', request: RequestOf<'SaveStep'>): Promise<object> =>
       this.#sendStep(method, request).catch((error: unknown) => {
         const isFinal = error instanceof Refusal && error.tryAgain === 'no'
@@ -134,7 +172,7 @@ export class ModelWorker {
       })
     return buildJobHandlers({
       name: 'program',
-      declaration: { run },
+      declaration: { run, exemptWaits },
       client: { call } as unknown as SchedulerClient,
       middleware: [],
       batchWaitMsMax: 0,
@@ -148,6 +186,8 @@ export class ModelWorker {
     // The real time that a step has taken would keep a seed from being replayed.
     const { runTime: _, ...timeless } = request
     const { taskId = '', name } = request
+    const isAllowed = !this.lacksWaits || request.uncaught === true
+    ledger.check(isAllowed, `CLIENT-63: old code stores ${taskId} ${name}`)
     const token = Number(request.leaseToken)
     const isStale = ledger.isOvertaken(taskId, token)
     if (isStale) ledger.note('a stale step')

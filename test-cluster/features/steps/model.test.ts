@@ -31,6 +31,7 @@ if (firstSeed === 1 && seeds.length >= 4) {
       'a late signal',
       'a signal for a running handler',
       'a wait that times out',
+      'an unknown wait',
       'restore',
       'undo',
       'rollback',

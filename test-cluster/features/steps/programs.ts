@@ -210,6 +210,16 @@ export function listEnqueues(program: Program): string[] {
   })
 }
 
+/** Returns the program as it was before a deploy added its waits for signals. */
+export function removeSignalWaits(program: Program): Program {
+  return program.flatMap((one): Program => {
+    if ('branches' in one) return [{ ...one, branches: one.branches.map(removeSignalWaits) }]
+    if (one.type !== 'catch') return one.type === 'signal' ? [] : [one]
+    const [body, fallback] = [removeSignalWaits(one.body), removeSignalWaits(one.fallback)]
+    return [{ ...one, body, fallback }]
+  })
+}
+
 /** Lists the waits for signals of one job, without those of the jobs that it creates. */
 export function listSignalWaits(program: Program): (Instruction & { type: 'signal' })[] {
   return program.flatMap((one) => {

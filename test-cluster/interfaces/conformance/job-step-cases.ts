@@ -16,6 +16,7 @@ interface StepCaseContext {
 
 const run = (name: string, more: Partial<Action> = {}): Action => ({ do: 'run', name, ...more })
 const sleep = (name: string, millis = 0): Action => ({ do: 'sleep', name, millis })
+const wait = (name: string): Action => ({ do: 'wait', name })
 const call = (name: string, ...inner: Action[]): Action => ({ do: 'call', name, inner })
 const within = (kind: Action['do'], ...inner: Action[]): Action => ({ do: kind, inner })
 
@@ -38,6 +39,23 @@ async function readEnd({ admin, unique }: StepCaseContext): Promise<string> {
 async function play(scene: StepCaseContext, actions: Action[], more?: TaskInput): Promise<string> {
   await start(scene, actions, more)
   return await readEnd(scene)
+}
+
+async function awaitSignalWaits({ admin, unique }: StepCaseContext, count: number): Promise<void> {
+  await eventually('it waits', async () => {
+    const { snoozed, steps } = await admin.getTask(unique)
+    return (snoozed === true && steps?.signalCount === count) || 'not yet'
+  })
+}
+
+async function signal(scene: StepCaseContext, name: string, value: string): Promise<void> {
+  const request = { namespace: scene.admin['namespace'], taskId: scene.unique, name }
+  await scene.admin.call('SignalTask', { ...request, value: JSON.stringify(value) })
+}
+
+/** With this label, a job skips its actions `unless-old`, as code from before them would. */
+async function deploy({ admin, unique }: StepCaseContext, code: 'old' | 'new'): Promise<void> {
+  await admin.updateTask(unique, { labels: { code } })
 }
 
 const mistakes: Readonly<Record<string, readonly [Action[], RegExp, TaskInput?]>> = {
@@ -136,6 +154,51 @@ export const stepCases: Readonly<Record<string, (scene: StepCaseContext) => Prom
       const states = steps.map(({ name, state }) => `${name} ${state}`).join(', ')
       return states === 'a COMPLETED, b TIMED_OUT' || states
     })
+  },
+
+  async 'code that does not know a stored wait begins no step, and gives its job back'(scene) {
+    const { admin, unique } = scene
+    const pay = within('swallow', within('parallel', run('pay'), sleep('z')))
+    await start(scene, [run('a'), within('unless-old', wait('approval')), pay])
+    await awaitSignalWaits(scene, 1)
+    await deploy(scene, 'old')
+    await signal(scene, 'approval', 'no')
+    await eventually('it is given back', async () => {
+      const request = { namespace: admin['namespace'], taskId: unique }
+      const text = JSON.stringify(await admin.call('ExplainTask', request))
+      return (
+        /begin the step (pay|z) without the job's wait for the signal approval/.test(text) || text
+      )
+    })
+    assert.equal((await admin.getTask(unique)).steps?.totalCount, 2)
+    await deploy(scene, 'new')
+    assert.equal(await readEnd(scene), 'a@1 no pay@1|slept')
+  },
+
+  async 'steps go past the stored waits that their job exempts'(scene) {
+    const waits = within('parallel', wait('removed'), wait('round-1'))
+    await start(scene, [within('unless-old', waits), run('a')])
+    await awaitSignalWaits(scene, 2)
+    await deploy(scene, 'old')
+    await signal(scene, 'removed', 'yes')
+    assert.equal(await readEnd(scene), 'skipped a@1')
+  },
+
+  async 'a new step waits for the branches that have yet to reach their stored waits'(scene) {
+    const names = Array.from({ length: 25 }, (_, at) => `w${at}`)
+    const branches = names.map((name) => within('try', wait(name), run(`after-${name}`)))
+    const slow = within('try', run('b'), { do: 'dawdle', millis: 100, inner: [wait('slow')] })
+    await start(scene, [within('parallel', within('parallel', ...branches), slow)])
+    await awaitSignalWaits(scene, names.length + 1)
+    // The job gets all these signals in one pass, so each branch has a new step to take.
+    await scene.admin.queues.pause('default')
+    try {
+      await Promise.all([...names, 'slow'].map((name) => signal(scene, name, 'yes')))
+    } finally {
+      await scene.admin.queues.resume('default')
+    }
+    const results = names.map((name) => `yes after-${name}@1`)
+    assert.equal(await readEnd(scene), `${results.join('|')}|b@1 yes`)
   },
 
   async 'a mistake with steps cannot be caught, and is not retried'(scene) {

@@ -4,7 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { job, type Member, NonRetryableError, type RunContext, StepFailed } from '#sdk'
 
 export interface Action {
-  readonly do: 'run' | 'sleep' | 'call' | 'enqueue' | 'parallel' | 'try' | 'swallow' | 'first'
+  readonly do:
+    | ('run' | 'sleep' | 'wait' | 'call' | 'enqueue')
+    | ('parallel' | 'try' | 'swallow' | 'first' | 'unless-old' | 'dawdle')
   readonly name?: string
   readonly how?: 'permanent' | 'unstorable' | 'nested' | 'nested-unnamed' | 'start' | 'last'
   readonly fails?: number
@@ -15,6 +17,7 @@ export interface Action {
 
 export const script = job('script', {
   retry: { after: ['100ms', '100ms'] },
+  exemptWaits: ['removed', 'round-*'],
   run: (input: { actions: readonly Action[] }, context): Promise<string> =>
     perform(input.actions, context),
 })
@@ -45,6 +48,12 @@ async function performOne(action: Action, context: RunContext): Promise<string> 
       })
     case 'sleep':
       return await step.sleep(name, millis).then(() => 'slept')
+    case 'wait':
+      return String(await step.waitFor(name, { timeout: '1h' }))
+    case 'dawdle':
+      return await sleep(millis).then(() => perform(inner, context))
+    case 'unless-old':
+      return context.task.labels['code'] === 'old' ? 'skipped' : await perform(inner, context)
     case 'call':
       return await step.call(name, child())
     case 'enqueue':

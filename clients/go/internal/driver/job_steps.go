@@ -26,7 +26,8 @@ type stepAction struct {
 }
 
 var scriptJob = schedd.Define[stepScript, string]("script", schedd.JobOptions{
-	Retry: schedd.RetryPolicy{Waits: []time.Duration{100 * time.Millisecond, 100 * time.Millisecond}},
+	Retry:       schedd.RetryPolicy{Waits: []time.Duration{100 * time.Millisecond, 100 * time.Millisecond}},
+	ExemptWaits: []string{"removed", "round-*"},
 })
 
 func runScript(ctx context.Context, job *schedd.Job, in stepScript) (_ string, err error) {
@@ -51,6 +52,11 @@ func (a stepAction) perform(ctx context.Context, job *schedd.Job) (string, error
 		return fmt.Sprint(result), err
 	case "sleep":
 		return "slept", job.Sleep(ctx, a.Name, time.Duration(a.Millis)*time.Millisecond)
+	case "wait":
+		value, _, err := schedd.WaitFor[string](ctx, job, a.Name, time.Hour)
+		return value, err
+	case "dawdle":
+		time.Sleep(time.Duration(a.Millis) * time.Millisecond)
 	case "call":
 		return scriptJob.Call(ctx, job, a.Name, stepScript{a.Inner})
 	case "enqueue":
@@ -70,7 +76,7 @@ func (a stepAction) perform(ctx context.Context, job *schedd.Job) (string, error
 		err := job.Parallel(ctx, branches...)
 		return strings.Join(answers, "|"), err
 	}
-	if a.Do == "first" && job.Attempt > 1 {
+	if a.Do == "first" && job.Attempt > 1 || a.Do == "unless-old" && job.Task.Labels["code"] == "old" {
 		return "skipped", nil
 	}
 	answer, err := runScript(ctx, job, stepScript{a.Inner})

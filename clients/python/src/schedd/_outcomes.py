@@ -43,6 +43,10 @@ class UnknownField(NonRetryableError):
     """The worker could run a job only by ignoring an argument, and gives the task back."""
 
 
+class UnknownWait(NonRetryableError):
+    """A job would begin a step without having asked for a stored wait, and so goes back."""
+
+
 class RetryAfter(Exception):
     """Fails the attempt; the retry waits at least `delay`, up to 366 days.
 
@@ -141,7 +145,7 @@ def convert_error_to_outcome(
         # The most useful lines of a traceback come last, so its beginning is cut off.
         "stack": truncate_text(stack[::-1], STACK_BYTES_MAX)[::-1],
         "permanent": isinstance(error, NonRetryableError) or (verdict is not None and not cause),
-        "unreadable": verdict == "unreadable" or None,
+        "unreadable": verdict == "unreadable" or isinstance(error, UnknownWait) or None,
         "interrupted": cause == "WORKER_STOPPED" or None,
         "leaseLost": cause == "LEASE_LOST" or None,
         "timedOut": cause == "TIMED_OUT" or None,

@@ -16,8 +16,9 @@ jobs: dict[str, Job[..., Any]] = {}
 def add_scripts(app: App) -> None:
     apps.append(app)
     retry = Retry(after=["100ms", "100ms"])
-    jobs["blocking"] = app.job(name="script", retry=retry)(perform)
-    jobs["async"] = app.job(name="async-script", retry=retry)(aperform)
+    exempt = ["removed", "round-*"]
+    jobs["blocking"] = app.job(name="script", retry=retry, exempt_waits=exempt)(perform)
+    jobs["async"] = app.job(name="async-script", retry=retry, exempt_waits=exempt)(aperform)
 
 
 def conclude(action: Json) -> Any:
@@ -63,6 +64,10 @@ def perform_one(action: Json) -> Any:
     if kind == "sleep":
         step.sleep(name, action["millis"] * MS)
         return "slept"
+    if kind == "wait":
+        return step.wait_for(name, str, timeout="1h")
+    if kind == "dawdle":
+        time.sleep(action["millis"] / 1000)
     if kind == "call":
         return step.call(name, jobs["blocking"].prepare(inner))
     if kind == "enqueue":
@@ -82,6 +87,10 @@ async def aperform_one(action: Json) -> Any:
     if kind == "sleep":
         await step.asleep(name, action["millis"] * MS)
         return "slept"
+    if kind == "wait":
+        return await step.await_for(name, str, timeout="1h")
+    if kind == "dawdle":
+        await asyncio.sleep(action["millis"] / 1000)
     if kind == "call":
         return await step.acall(name, jobs["async"].prepare(inner))
     if kind == "enqueue":
@@ -95,6 +104,8 @@ async def aperform_one(action: Json) -> Any:
 
 
 def is_skipped(kind: str) -> bool:
+    if kind == "unless-old":
+        return current_task().record.labels.get("code") == "old"
     return kind == "first" and current_task().attempt_number > 1
 
 

@@ -238,7 +238,7 @@ function explainRetrying(task: TaskRecord): Explanation {
     const { unread, released } = task.extra ?? {}
     const cause =
       unread !== undefined && unread.token === released?.token
-        ? `it waits for a worker that can read its input: ${unread.error}`
+        ? `it waits for a worker of another version: ${unread.error}`
         : 'its worker or receiver has put it off until then'
     return buildExplanation('PUT_OFF', `${cause}; no attempt was counted`, nextAttemptAtMs)
   }

@@ -19,6 +19,7 @@ from schedd._jobs.retry_arguments import store_arguments
 from schedd._jobs.signature import InvalidPayload, to_content
 from schedd._jobs.starts import check_starts
 from schedd._outcomes import UnknownField
+from schedd._steps.guard import StepGuard
 from schedd._steps.plans import StepPlans
 from schedd._steps.runner import StepRunner
 from schedd._worker.batches import Batch, check_outcomes
@@ -55,6 +56,7 @@ class JobHandlers:
         )
         self._has_warned = False
         self._has_warned_of_field = False
+        self._has_warned_of_wait = False
 
     def by_name(self, batch_wait_max: timedelta) -> dict[str, Handler]:
         job, handlers = self._job, dict[str, Handler]()
@@ -87,7 +89,9 @@ class JobHandlers:
                     this = JobRun(name, "run", args, kwargs, task, named)
                     task._store_arguments = self._store_arguments
             is_final = functools.partial(forbids_retry, self._job.may_retry, task)
-            plans = StepPlans(task, is_final, has_once=self._store is not None)
+            exempt = self._job.options.get("exempt_waits", ())
+            guard = StepGuard(task, exempt, self._warn_of_unknown_wait)
+            plans = StepPlans(task, is_final, guard, has_once=self._store is not None)
             task._steps = StepRunner(task, self._app, plans)
             return self._invoker.invoke(run, this)
 
@@ -186,6 +190,12 @@ class JobHandlers:
         except (InvalidPayload, UnknownField) as error:
             task._verdict = (error, "unreadable")
             raise
+
+    def _warn_of_unknown_wait(self, task: WorkerTask, why: str) -> None:
+        if not self._has_warned_of_wait:
+            self._has_warned_of_wait = True
+            text = "the job %s (%s) goes back to other workers: %s"
+            logger.warning(text, self._job.name, task.task_id, why)
 
     def _check_form(self, task: WorkerTask) -> None:
         """Gives back a valid task if this version would ignore a part of it (CLIENT-35)."""

@@ -113,6 +113,9 @@ class Job[**P, R]:
             raise invalid_argument("name", "must not end in :failure, which marks failure handlers")
         if batch is not None and options.get("once"):
             raise invalid_argument("once", "is for one task at a time, not for a batch")
+        exempt = options.get("exempt_waits", ())
+        if isinstance(exempt, str) or not all(isinstance(one, str) for one in exempt):
+            raise invalid_argument("exempt_waits", 'must be a list of names, as in ["approval"]')
         signature = Signature(
             self.name,
             function,

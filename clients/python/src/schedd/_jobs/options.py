@@ -98,6 +98,12 @@ class JobOptions(JobDefaults, When, total=False):
     """
     injected: Sequence[str]
     """The parameters that a decorator below `@app.job` supplies, and that callers leave out."""
+    exempt_waits: Sequence[str]
+    """The waits for signals that this code has removed, or before which it has inserted a step.
+
+    A job that has stored any other wait begins no step until it has asked for that wait, since the
+    code may be too old to know it. A name that ends in `*` stands for all with that beginning.
+    """
     has_failure_handler: bool
     """Set this in a declaration if producers do not import the code with its `on_failure`."""
 

@@ -130,10 +130,12 @@ class StepFlow:
         if ticket.mode != "task" or self._order.has_threads:
             return False
         parked = {one.taker for one in self._parked}
-        return self.job in parked and not any(
-            own not in parked and self._task in own.get_context().get(running_tasks, ())
-            for own in asyncio.all_tasks()
-        )
+        return self.job in parked and parked.issuperset(self.list_own_tasks())
+
+    def list_own_tasks(self) -> list[asyncio.Task[object]]:
+        """Lists the unfinished asyncio tasks of this attempt in the running event loop."""
+        tasks = asyncio.all_tasks()
+        return [own for own in tasks if self._task in own.get_context().get(running_tasks, ())]
 
     def _lend_slot(self) -> None:
         # Django opens a connection for each thread, so more threads could exhaust the database.

@@ -8,6 +8,8 @@ import threading
 
 from schedd._clock import monotonic
 from schedd._steps.effects import Pause, Plan, Request, Settle
+from schedd._steps.errors import StepPending
+from schedd._steps.guard import StepGuard
 from schedd._steps.journal import StepJournal
 from schedd._steps.tickets import Ticket
 
@@ -16,7 +18,7 @@ SETTLE_SECONDS_MAX = 0.05
 
 
 class StepOrder:
-    def __init__(self, journal: StepJournal, grace_seconds: float) -> None:
+    def __init__(self, journal: StepJournal, guard: StepGuard, grace_seconds: float) -> None:
         self.lock = threading.RLock()
         self.grace_seconds = grace_seconds
         self.may_have_branches = False
@@ -24,6 +26,7 @@ class StepOrder:
         self.has_threads = False
         self.last_taker: object = None
         self._journal = journal
+        self._guard = guard
         self._turn = 0
         self._settled_turn = -1
         self._open_count = 0
@@ -36,6 +39,10 @@ class StepOrder:
         self._start_patience_seconds = grace_seconds / 4
         self._starter: Ticket | None = None
         self._queue: list[Ticket] = []
+        # These are new steps that wait until the job has asked for its required waits.
+        self._held: set[Ticket] = set()
+        self._progressed_at = monotonic()
+        self._is_ending = False
 
     def note_thread(self) -> None:
         """Records that the job takes steps in a thread of its own, which may have siblings."""
@@ -77,7 +84,36 @@ class StepOrder:
         with self.lock:
             if ticket in self._queue:
                 self._queue.remove(ticket)
+                self._progressed_at = monotonic()
                 self._wake_first()
+
+    def note_claim(self, name: str) -> None:
+        with self.lock:
+            if self._guard.note_claim(name):
+                self._progressed_at = monotonic()
+                self._wake_first()
+                self._wake_held()
+
+    def await_required_waits(self, ticket: Ticket, name: str) -> Plan:
+        """Holds a new step until the replay has stood still for a grace (CLIENT-63)."""
+        began = monotonic()
+        try:
+            while True:
+                with self.lock:
+                    ticket.signal.clear()
+                    if self._is_ending:
+                        raise StepPending
+                    if self._guard.is_open:
+                        return
+                    # A stored outcome that waits for its turn may yet lead to a wait.
+                    since = monotonic() if self._queue else max(began, self._progressed_at)
+                    if (seconds := since + self.grace_seconds - monotonic()) <= 0:
+                        raise self._guard.refuse(name)
+                    self._held.add(ticket)
+                yield Pause(seconds)
+        finally:
+            with self.lock:
+                self._held.discard(ticket)
 
     def store(self, ticket: Ticket, request: Request) -> Plan:
         """Sends an outcome with its place in the order, since calls may overtake each other."""
@@ -168,15 +204,24 @@ class StepOrder:
     def hurry(self) -> None:
         """Stops waiting for steps that the job has not asked for, because it takes no more."""
         with self.lock:
-            self._patience_seconds = 0
+            self._patience_seconds, self._is_ending = 0, True
             self._wake_first()
+            self._wake_held()
 
     def _pass(self, ticket: Ticket, failed_turn: int | None) -> None:
         self._journal.free_names(ticket.turn, failed_turn)
         self._turn += 1
 
     def _has_gap_before(self, ticket: Ticket) -> bool:
+        # An inline step may have been let through, and its outcome follows no wait.
+        is_stored = ticket.position <= self._journal.stored_count - 1
+        if is_stored and self._guard.has_unclaimed_wait_before(ticket.position):
+            return True
         return self._journal.has_unclaimed_outcome(self._last_position, ticket.position)
+
+    def _wake_held(self) -> None:
+        for ticket in self._held:
+            ticket.signal.set()
 
     def _wake_first(self) -> None:
         if self._queue:

@@ -5,6 +5,7 @@ import contextlib
 import functools
 import hashlib
 import re
+import threading
 from collections.abc import Callable
 from datetime import datetime, timedelta
 from typing import Any
@@ -17,12 +18,19 @@ from schedd._generators import GENERATOR_TEXT, is_generator_function
 from schedd._jobs.annotations import resolve_annotations
 from schedd._jobs.codecs import Codec, TypeMismatch, build_codec
 from schedd._jobs.producer import JobCall
-from schedd._outcomes import AttemptAborted, NonRetryableError, Snooze, convert_error_to_outcome
+from schedd._outcomes import (
+    AttemptAborted,
+    NonRetryableError,
+    Snooze,
+    UnknownWait,
+    convert_error_to_outcome,
+)
 from schedd._raised import unwrap_frozen
 from schedd._steps.causes import rebuild_cause
 from schedd._steps.effects import Plan, Request, Work
 from schedd._steps.errors import InvalidStep, StepFailed, StepPending, find_failed_step
 from schedd._steps.flow import StepFlow
+from schedd._steps.guard import StepGuard
 from schedd._steps.journal import StepJournal, has_ended
 from schedd._steps.order import StepOrder
 from schedd._steps.tickets import Ticket
@@ -37,6 +45,8 @@ RESULT_BYTES_MAX = 256 * 1024
 ERROR_UTF16_BYTES_MAX = 2 * 512
 # A longer grace would hold a worker's slot longer in each pass of a job with parallel steps.
 GRACE_SECONDS_MAX = 1.0
+# Branches of `gather` that run early lie on each other's stack, which must not overflow.
+EARLY_DEPTH_MAX = 20
 # An operator can fix these fields, for example by creating a queue, so they are retried.
 _FIXABLE_FIELD = re.compile(r"task\.(queue|target|callbacks|payload)\b")
 
@@ -48,15 +58,21 @@ class StepPlans:
     """Plans the steps of one attempt."""
 
     def __init__(
-        self, task: WorkerTask, forbids_retry: Callable[[BaseException], bool], has_once: bool
+        self,
+        task: WorkerTask,
+        forbids_retry: Callable[[BaseException], bool],
+        guard: StepGuard,
+        has_once: bool,
     ) -> None:
         self._task = task
         self._forbids_retry = forbids_retry
         self._has_once = has_once
+        self._guard = guard
+        self._early_depth = 0
         self._journal = StepJournal(task._assignment.steps)
         timeout = task.record.attempt_timeout or timedelta.max
         grace_seconds = min(GRACE_SECONDS_MAX, timeout.total_seconds() / 4)
-        self.order = StepOrder(self._journal, grace_seconds)
+        self.order = StepOrder(self._journal, guard, grace_seconds)
         self.flow = StepFlow(self.order, task)
 
     def take(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
@@ -81,7 +97,8 @@ class StepPlans:
 
     def blame(self, error: BaseException) -> Plan:
         """Tells the cluster which step's failure ends the job, so that a redrive retries it."""
-        name = find_failed_step(error)
+        # The job may have met an unknown wait while it was handling a step's failure.
+        name = None if isinstance(error, UnknownWait) else find_failed_step(error)
         if self._journal.has_claimed(name):
             yield Request("saveStep", {"name": name, "uncaught": True})
 
@@ -179,7 +196,10 @@ class StepPlans:
                 name, stored = self._journal.claim(given, kind, ticket)
                 if stored is not None and has_ended(stored):
                     self.order.enqueue(ticket, self._journal.position_of(name))
+                self.order.note_claim(name)
             if stored is None or stored.state == "RETRYING":
+                if not self._guard.is_open:
+                    yield from self._await_required_waits(ticket, name)
                 yield from self.order.await_replay(ticket)
                 if kind == "RUN":
                     yield from self.flow.take_slot_back(ticket)
@@ -203,6 +223,30 @@ class StepPlans:
             raise self.flow.stop(_convert_refusal(given, error)) from None
         except (Exception, AttemptAborted) as error:
             raise self.flow.stop(error) from None
+
+    def _await_required_waits(self, ticket: Ticket, name: str) -> Plan:
+        """Lets the other branches ask for the stored waits before a new step begins (CLIENT-63).
+
+        The branches of `gather` take turns in one thread, so those that have not begun run now. If
+        the step keeps other branches from running, nothing can show that a wait is unknown, and it
+        goes ahead. That is so for a blocking step among asyncio tasks, and for a thread or an event
+        loop that a branch of `gather` has started.
+        """
+        branch = ticket.branch
+        is_in_turn = ticket.mode != "task" and threading.current_thread() is branch.thread
+        while not self._guard.is_open and (unstarted := next(branch.list_unstarted(), None)):
+            if not is_in_turn:
+                return
+            if self._early_depth == EARLY_DEPTH_MAX:
+                raise self.flow.fail_branch(Snooze(timedelta(seconds=1)))
+            self._early_depth += 1
+            try:
+                unstarted.popleft()()
+            finally:
+                self._early_depth -= 1
+        if ticket.mode == "inline" and set(self.flow.list_own_tasks()) - {asyncio.current_task()}:
+            return
+        yield from self.order.await_required_waits(ticket, name)
 
     def _check_job(self, name: str) -> None:
         if self._has_once:

@@ -10,9 +10,11 @@ import inspect
 import threading
 import time
 import weakref
+from collections import deque
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from schedd._async.runtime import await_fully, run_shielded
@@ -141,23 +143,39 @@ class StepRunner:
         raise asyncio.CancelledError
 
     def gather(self, functions: Sequence[Callable[[], object]]) -> list[Any]:
-        ticket, results, errors = self._build_blocking_ticket(), [], []
-        branches = [Branch(ticket.branch, is_halted=ticket.branch.is_halted) for _ in functions]
-        for function, branch in zip(functions, branches, strict=True):
-            token = _gathered.set((self, branch))
+        ticket, unstarted = self._build_blocking_ticket(), deque[Callable[[], None]]()
+        outer, context = ticket.branch, copy_context()
+        branches = [
+            Branch(outer, is_halted=outer.is_halted, unstarted=unstarted) for _ in functions
+        ]
+        results: list[Any] = [None] * len(functions)
+        errors: dict[int, BaseException] = {}
+
+        def run_branch(at: int) -> None:
+            token = _gathered.set((self, branches[at]))
             try:
-                results.append(function())
+                results[at] = functions[at]()
             except (Exception, StepPending) as error:
-                errors.append(error)
+                errors[at] = error
             finally:
                 _gathered.reset(token)
+
+        def run_early(at: int) -> None:
+            """Runs inside a step of another branch, whose context variables it must not see."""
+            context.copy().run(run_branch, at)
+
+        unstarted.extend(partial(run_early, at) for at in range(len(functions)))
+        while unstarted:
+            at = len(functions) - len(unstarted)
+            unstarted.popleft()
+            run_branch(at)
         for branch in branches:
             branch.is_joined = True
         if any(branch.is_halted for branch in branches):
             self._carry_out(self._flow.halt(ticket), ticket)
             raise StepPending
         if errors:
-            raise errors[0]
+            raise errors[min(errors)]
         return results
 
     def _find_branch(self) -> Branch:

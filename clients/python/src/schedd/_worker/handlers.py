@@ -14,6 +14,7 @@ from schedd._outcomes import (
     RetryAfter,
     Snooze,
     UnknownField,
+    UnknownWait,
     build_success,
     convert_error_to_outcome,
 )
@@ -134,7 +135,7 @@ def _convert_return(task: WorkerTask, result: object) -> Outcome:
 def _convert_error(handlers: Handlers, task: WorkerTask, error: BaseException) -> Outcome:
     # Stopping on request is not reported as a handler error, unless the cause is a timeout.
     has_obeyed = isinstance(error, AttemptAborted) and error.cause != "TIMED_OUT"
-    if not has_obeyed and not isinstance(error, (Snooze, UnknownField)):
+    if not has_obeyed and not isinstance(error, (Snooze, UnknownField, UnknownWait)):
         handlers.on_failure(error, task)
     verdict = task._verdict[1] if task._verdict and task._verdict[0] is error else None
     # A handler may make way for a shutdown before it is aborted.

@@ -20,6 +20,14 @@ PROGRESS_BYTES_MAX = 1024
 
 
 @dataclass(frozen=True)
+class RequiredWait:
+    """A stored wait for a signal, which the job began before it saw the outcome at `position`."""
+
+    name: str
+    position: int = 0
+
+
+@dataclass(frozen=True)
 class Assignment:
     task: Task
     attempt: InFlightAttempt
@@ -31,6 +39,7 @@ class Assignment:
     lost_worker_count: int = 0
     """The number of attempts in a row, just before this one, that have lost their worker."""
     steps: Sequence[JobStep] = ()
+    required_waits: Sequence[RequiredWait] = ()
     step_scope: str = ""
     accepts_step_sequence: bool = False
 
