@@ -30,7 +30,7 @@ export class PoolProcesses {
   readonly #application: LoadedApplication
   readonly #log: ApplicationLog
   readonly #code: string
-  readonly #guard = new OrphanGuard()
+  readonly #guard: OrphanGuard
   readonly #pools: ProcessPool[] = []
   readonly #warnedSubjects = new Set<string>()
   /** It is set until all the first processes are ready. */
@@ -42,6 +42,7 @@ export class PoolProcesses {
     this.#settings = settings
     this.#application = application
     this.#log = log
+    this.#guard = new OrphanGuard(settings.entry)
     this.#code = identifyCode(settings.entry, application.revision, application.version)
   }
 

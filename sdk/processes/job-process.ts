@@ -23,6 +23,7 @@ import {
   packMessage,
   type ProcessRole,
   roleVariable,
+  startingEntryVariable,
   type ToProcess,
   type ToWorker,
   toWorkerFd,
@@ -54,6 +55,7 @@ export class JobProcess {
   readonly #attempts = new Map<string, WorkerAttempt>()
   readonly #stopping = new AbortController()
   #isServing = false
+  #isReady = false
 
   constructor(role: ProcessRole) {
     this.role = role
@@ -72,6 +74,12 @@ export class JobProcess {
     subscribe('tracing:net.server.listen:error', (event) =>
       reportIfPortTaken(readProperty(event, 'error')),
     )
+    // To node:cluster this process is a primary, which would fork all its workers again (PROCESS-6).
+    process.getBuiltinModule('node:cluster').once('fork', () => {
+      if (this.#isReady) return
+      send({ type: 'forked' })
+      killOwnGroup()
+    })
   }
 
   /** Begins to run the worker's tasks. Only the first call counts. */
@@ -85,7 +93,9 @@ export class JobProcess {
     for (const name of ['SIGTERM', 'SIGINT']) process.removeAllListeners(name).on(name, () => {})
     const pipe = new Socket({ fd: fromWorkerFd, readable: true, writable: false })
     const receive = (message: ToProcess): void => {
-      if (message.type === 'run') for (const one of message.assignments) void this.#run(one, served)
+      if (message.type === 'offer') send({ type: 'accepted' })
+      else if (message.type === 'run')
+        for (const one of message.assignments) void this.#run(one, served)
       else if (message.type === 'abort') this.#attempts.get(message.attempt)?.abort(message.cause)
       else if (message.type === 'stopping')
         this.#stopping.abort(new AttemptAborted('WORKER_STOPPED'))
@@ -97,7 +107,12 @@ export class JobProcess {
     }
     pipe.on('data', unpackMessages(receive)).on('error', killOwnGroup).on('end', killOwnGroup)
     // Start-up code that follows an unawaited `work()` gets a turn to fail before any job comes.
-    setImmediate(() => send({ type: 'ready', code: served.code }))
+    setImmediate(() => {
+      this.#isReady = true
+      // A job may start any program, even this one, as a job that deploys does.
+      delete process.env[startingEntryVariable]
+      send({ type: 'ready', code: served.code })
+    })
   }
 
   /** Lets the worker log a warning, so that it appears once and not once for each process. */
@@ -149,7 +164,10 @@ function send(message: ToWorker): void {
   }
 }
 
-/** The worker has died. Its tasks will go to other workers, so they must not go on here. */
+/**
+ * Ends this process and the programs that it has started. If the worker has died, its tasks will go
+ * to other workers, so they must not go on here.
+ */
 function killOwnGroup(): void {
   process.kill(-process.pid, 'SIGKILL')
 }

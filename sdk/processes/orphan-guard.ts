@@ -7,6 +7,7 @@
 // file beside a bundle.
 
 import { type ChildProcess, spawn } from 'node:child_process'
+import { startingEntryVariable } from './process-messages.ts'
 
 const guardSource = `
 process.title = 'schedd-orphan-guard'
@@ -22,7 +23,12 @@ const restartPauseMs = 1_000
 
 export class OrphanGuard {
   readonly #groups = new Set<number>()
+  readonly #entry: string
   #guard: ChildProcess | undefined
+
+  constructor(entry: string) {
+    this.#entry = entry
+  }
 
   add(group: number): void {
     this.#groups.add(group)
@@ -55,7 +61,8 @@ export class OrphanGuard {
         // A kill of the worker's process group must not reach the guard.
         detached: true,
         stdio: ['pipe', 'ignore', 'ignore'],
-        env: { ...process.env, NODE_OPTIONS: '' },
+        // A packager's executable may ignore `-e`, and run the worker again (PROCESS-6).
+        env: { ...process.env, NODE_OPTIONS: '', [startingEntryVariable]: this.#entry },
       })
       guard.on('error', () => {}).on('close', restart)
       guard.stdin?.on('error', () => {})

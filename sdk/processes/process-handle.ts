@@ -2,6 +2,10 @@
 // copies their output, and kills the process when a job does not stop.
 //   PROCESS-2. An attempt gets its outcome only when its handler has ended, or when its process is
 //       dead and that process's group has been killed. A retry therefore cannot overlap it.
+//   PROCESS-5. An attempt pays for the end of its process only if the process has accepted it.
+//       Otherwise it is handed back: an earlier job may have left a timer that throws or blocks.
+//       The process accepts before it reads the tasks, so a task that is too large to read pays,
+//       and cannot go on crashing processes for ever. Nothing waits for the acceptance.
 //
 // Its states are `starting`, then `ready` with or without attempts, and then `ending`. A process
 // that fails to start, or has other code than its worker, is never `ready`.
@@ -26,6 +30,7 @@ import {
   packMessage,
   type ProcessRole,
   roleVariable,
+  startingEntryVariable,
   type ToProcess,
   type ToWorker,
   toWorkerFd,
@@ -37,6 +42,7 @@ const startMsMax = 300_000
 const exitMsMax = cleanupMsMax + 2_000
 /** Node fires a timer with a longer delay at once. */
 const timerMsMax = 2 ** 31 - 1
+const packedOffer = packMessage({ type: 'offer' })
 
 /** An attempt that the worker has passed to its pool of processes. */
 export interface PassedAttempt {
@@ -85,6 +91,9 @@ export class ProcessHandle {
   #killedFor: 'deadline' | 'shutdown' | undefined
   #uncaught: ThrownDescription | undefined
   #takenPort: string | undefined
+  #hasForked = false
+  /** Whether the process has accepted the attempts that it was last given. */
+  #hasAccepted = false
 
   constructor(owner: ProcessOwner) {
     this.#owner = owner
@@ -106,7 +115,9 @@ export class ProcessHandle {
     const timedFromMs = monotonicMs()
     // The program has done without that port, so it does not explain a crash of these jobs.
     this.#takenPort = undefined
-    this.#send({ type: 'run', assignments: passed.map(({ attempt }) => attempt.assignment) })
+    this.#hasAccepted = false
+    const assignments = passed.map(({ attempt }) => attempt.assignment)
+    this.#write(Buffer.concat([packedOffer, packMessage({ type: 'run', assignments })]))
     for (const one of passed) {
       const running = { ...one, timedFromMs, killAtMs: Infinity, steps: new Map() }
       this.#attempts.set(one.attempt.name, running)
@@ -136,7 +147,11 @@ export class ProcessHandle {
         // and Ctrl-C reaches only the worker.
         detached: true,
         stdio: ['ignore', 'inherit', 'inherit', 'pipe', 'pipe'],
-        env: { ...process.env, [roleVariable]: JSON.stringify(role) },
+        env: {
+          ...process.env,
+          [roleVariable]: JSON.stringify(role),
+          [startingEntryVariable]: settings.entry,
+        },
       })
       child.on('error', reject)
       const { pid } = child
@@ -161,14 +176,20 @@ export class ProcessHandle {
   }
 
   #send(message: ToProcess): void {
-    ;(this.#child?.stdio[fromWorkerFd] as Duplex | undefined)?.write(packMessage(message))
+    this.#write(packMessage(message))
+  }
+
+  #write(packed: Buffer): void {
+    ;(this.#child?.stdio[fromWorkerFd] as Duplex | undefined)?.write(packed)
   }
 
   #receive(message: ToWorker): void {
     if ('attempt' in message) {
       const running = this.#attempts.get(message.attempt)
       if (running !== undefined) this.#receiveAbout(running, message)
-    } else if (message.type === 'ready') this.#handleReady(message.code)
+    } else if (message.type === 'accepted') this.#hasAccepted = true
+    else if (message.type === 'ready') this.#handleReady(message.code)
+    else if (message.type === 'forked') this.#hasForked = true
     else if (message.type === 'warning') this.#owner.warnOnce(message.subject, message.text)
     else if (message.type === 'uncaught') this.#uncaught = message.error
     else if (this.jobCount === 0 && this.#attempts.size === 0) this.#takenPort = message.text
@@ -233,7 +254,8 @@ export class ProcessHandle {
     // A stopping worker decides itself how long it waits, and then calls `close`.
     if (cause === 'WORKER_STOPPED') return
     // A lost lease is no reason to kill. The cluster may only be unreachable, and then still
-    // accepts the job's success. But it cannot announce the timeout either, so we time that.
+    // accepts the job's success. But it cannot announce the timeout either, so we time that, and
+    // the worker asks whether the task has been cancelled (worker-leases.ts).
     const timeoutAtMs = cause === 'LEASE_LOST' ? timedFromMs + attempt.timeoutMs : 0
     const killAtMs = Math.max(monotonicMs(), timeoutAtMs) + this.#owner.settings.killAfterMs
     // A later abort can only bring the kill forward, as a cancel after an outage does.
@@ -281,6 +303,12 @@ export class ProcessHandle {
   }
 
   #describeExit(code: number | null, signal: NodeJS.Signals | null): string {
+    if (this.#hasForked) {
+      return (
+        "called cluster.fork(). Each job process repeats the program's start-up code, so fork " +
+        'only if (!isJobProcess()), or give an entry that only calls work()'
+      )
+    }
     if (this.#takenPort !== undefined) {
       return (
         `could not listen (${this.#takenPort}). Each job process repeats the program's start-up ` +
@@ -291,6 +319,8 @@ export class ProcessHandle {
       return `ended with an uncaught ${this.#uncaught.name}: ${this.#uncaught.message}`
     if (this.#killedFor === 'deadline' && !this.wasReady)
       return `did not call work() within ${startMsMax / 1_000} s`
+    if (this.#killedFor !== undefined && !this.#hasAccepted)
+      return 'was killed, because it was too busy with other work to begin its job'
     if (signal === 'SIGKILL') return 'was ended by SIGKILL, perhaps for lack of memory'
     if (signal === 'SIGABRT') return 'was ended by SIGABRT, as when its heap is out of memory'
     if (signal !== null) return `was ended by ${signal}`
@@ -303,9 +333,9 @@ export class ProcessHandle {
   #handleEnd(how: string): string {
     this.#state = 'ending'
     this.#killAt(Infinity)
-    this.isEndExplained ||= this.#attempts.size > 0
+    this.isEndExplained ||= this.#hasAccepted && this.#attempts.size > 0
     for (const running of this.#attempts.values())
-      this.#settle(running, this.#buildFailure(running, how))
+      this.#settle(running, this.#hasAccepted ? this.#buildFailure(running, how) : { released: {} })
     this.#attempts.clear()
     this.#ending.resolve()
     return how

@@ -13,6 +13,11 @@ import type { FailedAttempt, Progress } from '../worker/worker-types.ts'
 
 /** This environment variable makes a process a job process. It holds a `ProcessRole` as JSON. */
 export const roleVariable = 'SCHEDD_NODE_JOB_PROCESS'
+/**
+ * This one holds the path of the entry script. The programs and threads that a job process starts
+ * before it is ready inherit it, which keeps them from starting job processes again (PROCESS-6).
+ */
+export const startingEntryVariable = 'SCHEDD_NODE_STARTING_ENTRY'
 /** The file descriptors of the pipes in a job process. */
 export const fromWorkerFd = 3
 export const toWorkerFd = 4
@@ -36,6 +41,8 @@ export interface ProcessRole {
 }
 
 export type ToProcess =
+  /** This comes just before each `run`, and the process answers it with `accepted` (PROCESS-5). */
+  | { readonly type: 'offer' }
   /** This carries one task, or the tasks of one batch. */
   | { readonly type: 'run'; readonly assignments: readonly Assignment[] }
   | { readonly type: 'abort'; readonly attempt: string; readonly cause: AbortCause }
@@ -57,10 +64,13 @@ export type AttemptMessage = { readonly attempt: string } & (
 export type ToWorker =
   | AttemptMessage
   | { readonly type: 'ready'; readonly code: string }
+  | { readonly type: 'accepted' }
   | { readonly type: 'warning'; readonly subject: string; readonly text: string }
   /** The process is about to end with this error, unless the application handles it. */
   | { readonly type: 'uncaught'; readonly error: ThrownDescription }
   | { readonly type: 'portTaken'; readonly text: string }
+  /** The start-up code has called `cluster.fork()`, and the process is about to end for that. */
+  | { readonly type: 'forked' }
 
 const lengthBytes = 4
 

@@ -2,6 +2,7 @@
 // mistake in the options starts processes or is ignored, or that a large payload arrives damaged.
 
 import assert from 'node:assert/strict'
+import sea from 'node:sea'
 import { test } from 'node:test'
 import { application, job, type WorkSettings } from '../index.ts'
 import { packMessage, type ToWorker, unpackMessages } from './process-messages.ts'
@@ -23,6 +24,12 @@ test('a mistake in the options is refused with its field', async (t) => {
     [{ ...two, maxMemory: '500' }, /maxMemory.* is not a size/],
   ]
   for (const [options, message] of mistakes) await assert.rejects(app.start(options), message)
+})
+
+test('a single executable is refused, because each helper would be another worker', (t) => {
+  t.mock.method(sea, 'isSea', () => true)
+  assert.throws(() => readProcessSettings({ processes: 1 }), /processes.* single executable/)
+  assert.equal(readProcessSettings({}), undefined)
 })
 
 test('a size has a decimal or a binary unit', () => {

@@ -1,4 +1,6 @@
 // The options with which a worker runs its jobs in processes, and their validation.
+//   PROCESS-6. Job processes never multiply. Each one runs the program again, so a program that
+//       would then start further workers with processes is refused.
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -7,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { quoteInput } from '../../proto/index.ts'
 import { invalidArgument } from '../base/errors.ts'
 import { clientVersion } from '../worker/worker.ts'
+import { startingEntryVariable } from './process-messages.ts'
 
 export interface ProcessOptions {
   /**
@@ -29,7 +32,8 @@ export interface ProcessOptions {
   readonly maxMemory?: string
   /**
    * The path or file URL of the script that job processes run, which has to call `work()` on this
-   * application. `start()` requires it. For `work()` it defaults to the program's own script.
+   * application. `start()` requires it, and so does a worker of `node:cluster`. Otherwise it
+   * defaults to the program's own script.
    */
   readonly entry?: string | URL
 }
@@ -62,6 +66,10 @@ export function readProcessSettings(
   }
   if (process.platform === 'win32')
     throw invalidArgument('processes', 'needs Linux, macOS or another Unix')
+  if (process.getBuiltinModule('node:sea').isSea()) {
+    const why = 'does not work in a single executable, which can run no other script'
+    throw invalidArgument('processes', `${why}: run the bundle with node, or use concurrency`)
+  }
   if (options.concurrency !== undefined) {
     const why = 'does not apply with processes, where each runs one job at a time: leave it out'
     throw invalidArgument('concurrency', why)
@@ -70,7 +78,13 @@ export function readProcessSettings(
   if (!(killAfterMs >= 0 && killAfterMs <= killAfterMsMax))
     throw invalidArgument('killAfter', 'must be 0 to 4 minutes')
   const memoryBytesMax = maxMemory === undefined ? Infinity : parseSize(maxMemory)
-  return { entry: findEntry(options), killAfterMs, jobsMax: maxJobs, memoryBytesMax }
+  const entry = findEntry(options)
+  if (process.env[startingEntryVariable] === entry) {
+    const why = `would multiply, because a process that was to run ${entry} has started this worker`
+    const fix = 'give an entry that only calls work(), or start workers only if (!isJobProcess())'
+    throw invalidArgument('processes', `${why}: ${fix}`)
+  }
+  return { entry, killAfterMs, jobsMax: maxJobs, memoryBytesMax }
 }
 
 /** A unit is required, because other tools read a bare number as bytes, kilobytes or megabytes. */
@@ -87,6 +101,10 @@ const evalFlag = /^(-e|-p|-pe|--eval|--print|--input-type)(=|$)/
 function findEntry({ entry }: ProcessOptions): string {
   if (entry === undefined) {
     const [, script = '-'] = process.argv
+    if (process.getBuiltinModule('node:cluster').isWorker) {
+      const why = 'is required under node:cluster, or each job process would act as a primary'
+      throw invalidArgument('entry', `${why}: give a script that calls work(), and never forks`)
+    }
     if (script !== '-' && !process.execArgv.some((one) => evalFlag.test(one))) return script
     throw invalidArgument('entry', 'is required, because this program has no script to run again')
   }

@@ -20,7 +20,7 @@ const restartPauseMs = 2_000
 export interface PoolOwner extends Omit<ProcessOwner, 'onIdle'> {
   /** Whether a process has found newly deployed code. None is started after that. */
   readonly isOutdated: () => boolean
-  /** Called when a process has ended by itself while it had no job. */
+  /** Called when a process has ended by itself while it ran no job. */
   readonly onFailure: (text: string) => void
 }
 

@@ -12,6 +12,8 @@ import { type Inquiry, type Revocation, WorkerStream } from './worker-stream.ts'
 interface LeaseHolder {
   readonly attempts: ReadonlyMap<string, WorkerAttempt>
   readonly stream: () => WorkerStream | undefined
+  /** Asks whether the task was cancelled. The answer comes as a revocation. */
+  readonly askAboutTask: (attempt: WorkerAttempt) => void
   /** Lets another task have the slot of a finished attempt. */
   readonly makeRoom: (attempt: WorkerAttempt) => void
   readonly reportProblem: (code: string, message: string) => void
@@ -44,7 +46,13 @@ export class WorkerLeases {
       if (unrenewedShards.includes(attempt.shard)) {
         attempt.ownDeadline ??= this.#leaseDeadline.copy()
         if (attempt.ownDeadline.leftMs(monotonicMs()) > 0) isComplete = false
-      } else attempt.ownDeadline?.renewed(sentMs, ttlMs)
+      } else {
+        attempt.ownDeadline?.renewed(sentMs, ttlMs)
+        // A node announces a cancel only to the holder of a lease. A job that has lost its lease
+        // would therefore block its process until its timeout, unless we keep asking.
+        const hasLostLease = attempt.abortReason?.cause === 'LEASE_LOST' && !attempt.isCancelled
+        if (hasLostLease && attempt.outcome === undefined) this.#worker.askAboutTask(attempt)
+      }
     }
     this.#leaseDeadline.renewed(sentMs, ttlMs)
     this.#watchLeaseDeadlines()

@@ -7,7 +7,7 @@ import { convertItemError, SchedulerError } from '../base/errors.ts'
 import { defaultRetryPolicy } from '../calls/call-retry-policy.ts'
 import { WorkerAttempt } from './worker-attempt.ts'
 import { chooseFallback, fallbacksMax } from './worker-fallback.ts'
-import { type ReportResult, WorkerStream } from './worker-stream.ts'
+import { type ReportResult, type Revocation, WorkerStream } from './worker-stream.ts'
 
 /**
  * These error codes reject the report itself. Other errors concern the node or the connection, and
@@ -23,6 +23,7 @@ interface ReportingWorker {
   /** Drops an attempt whose outcome needs no further report. */
   readonly forget: (attempt: WorkerAttempt) => void
   readonly loseLease: (attempt: WorkerAttempt) => void
+  readonly revoke: (revocation: Revocation) => void
   readonly onError: (error: SchedulerError) => void
   readonly reportProblem: (code: string, message: string, cause: Error) => void
 }
@@ -67,11 +68,19 @@ export class WorkerReporter {
     const { attempt, kind } = pending
     const error = status && convertItemError(status, {}, '')
     if (kind !== 'outcome') {
-      if (error?.code === 'STALE_LEASE') this.#worker.loseLease(attempt)
+      if (error?.code === 'STALE_LEASE') this.#handleStaleLease(attempt, error)
       // Treat permanently rejected progress as stored, so that it is not sent again.
       if (kind === 'progress') attempt.output?.settle(!error || reportRefusals.has(error.code))
     } else if (error === null) this.#worker.forget(attempt)
     else this.#handleRefusedOutcome(attempt, error)
+  }
+
+  #handleStaleLease(attempt: WorkerAttempt, { metadata }: SchedulerError): void {
+    this.#worker.loseLease(attempt)
+    const cause = metadata['stop_reason']
+    if (cause !== 'CANCELLED' && cause !== 'TERMINATED') return
+    const { taskId, leaseToken } = attempt
+    this.#worker.revoke({ taskId, leaseToken, reason: `REVOCATION_REASON_${cause}` })
   }
 
   #handleRefusedOutcome(attempt: WorkerAttempt, error: SchedulerError): void {

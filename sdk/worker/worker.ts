@@ -91,9 +91,13 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
    * task id and lease token.
    */
   private readonly attempts = new Map<string, WorkerAttempt>()
-  private readonly leases = new WorkerLeases({
+  private readonly leases: WorkerLeases = new WorkerLeases({
     attempts: this.attempts,
     stream: () => this.stream,
+    askAboutTask: (attempt) => {
+      // Only a job process can be stopped more firmly than by the signal that is aborted already.
+      if (this.host.executor) this.reporter.report(attempt, 'started', { started: {} })
+    },
     makeRoom: (attempt) => this.makeRoom(attempt),
     reportProblem: (code, message) => this.reportProblem(code, message),
     warn: (message) => this.host.warn(message),
@@ -102,6 +106,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     stream: () => this.stream,
     forget: (attempt) => this.forget(attempt),
     loseLease: (attempt) => this.leases.loseLease(attempt),
+    revoke: (revocation) => this.leases.handleRevocation(revocation),
     onError: (error) => this.onError?.(error),
     reportProblem: (code, message, cause) => this.reportProblem(code, message, cause),
   })

@@ -5,12 +5,14 @@ SCHEDD_TESTING_BIN has to name the test cluster's program.
 
 import importlib.util
 import os
+import select
 import socket
 import subprocess
 import sys
 import tempfile
 import threading
 import unittest
+from datetime import timedelta
 from pathlib import Path
 
 import process_jobs as jobs
@@ -19,6 +21,7 @@ from schedd.testing import TestCluster
 
 WAIT = "60s"
 WAIT_SECONDS = 60
+WAIT_TIME = timedelta(seconds=WAIT_SECONDS)
 COMMAND = [sys.executable, "-m", "schedd", "worker", "process_jobs"]
 DEPLOYED_JOBS = """
 import os, socket
@@ -152,6 +155,35 @@ class ProcessesTest(unittest.TestCase):
         hung.cancel()
         self.assertEqual(connection.recv(1), b"")
         self.assertNotEqual(jobs.find_pid.enqueue().result(WAIT), pid)
+
+    def test_a_job_that_never_began_does_not_pay_for_an_earlier_one(self) -> None:
+        self.start(*COMMAND, "--processes", "1", "--kill-after", "200ms")
+        tasks = jobs.app.client.tasks
+        jobs.litter.enqueue(self.port).result(WAIT)
+        to_litter = self.accept_job()
+        innocent = jobs.find_pid.using(at_most_once=True).enqueue()
+        tasks.wait(innocent.id, states=["RUNNING"], timeout=WAIT_TIME)
+        to_litter.close()
+        innocent.result(WAIT)
+
+        jobs.litter.enqueue(self.port).result(WAIT)
+        self.accept_job()
+        jobs.find_pid.using(timeout="2s").enqueue().result(WAIT)
+
+    def test_a_cancel_kills_a_job_that_has_lost_its_lease(self) -> None:
+        self.start(*COMMAND, "--processes", "1", "--kill-after", "0s", "--lease-ttl", "5s")
+        waiting = jobs.wait_for_test.using(timeout="1h").enqueue(self.port)
+        connection = self.accept_job()
+        # The test cluster lets no lease expire by itself, so we end it behind the worker's back.
+        attempt = jobs.app.client.tasks.get(waiting.id).in_flight_attempt
+        assert attempt is not None
+        path = f"/v1/namespaces/{self.env['SCHEDD_NAMESPACE']}/tasks/{waiting.id}:snooze"
+        body = {"report": {"leaseToken": str(attempt.lease_token)}, "snoozed": {"delay": "3600s"}}
+        jobs.app.client.request("POST", path, body)
+        # The job goes on while the worker hears that its lease is gone.
+        self.assertEqual(select.select([connection], [], [], 3)[0], [])
+        waiting.cancel()
+        self.assertEqual(connection.recv(1), b"")
 
     def test_a_process_is_replaced_after_its_jobs_or_its_memory(self) -> None:
         self.start(*COMMAND, "--processes", "1", "--max-jobs", "3", "--max-memory", "150MB")

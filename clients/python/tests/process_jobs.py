@@ -61,6 +61,17 @@ def hang(port: int) -> None:
 
 
 @app.job
+async def litter(port: int) -> None:
+    """Leaves a callback that blocks the event loop, and ends the process when the test says so."""
+
+    def block_and_crash() -> None:
+        connect(port).recv(1)
+        os._exit(7)
+
+    asyncio.get_running_loop().call_later(0.5, block_and_crash)
+
+
+@app.job
 async def wait_forever() -> None:
     await asyncio.Event().wait()
 

@@ -9,7 +9,9 @@ import { trace } from '@opentelemetry/api'
 import { application, isJobProcess, job, type Middleware, type RunContext } from '#sdk'
 import { setUpTracing } from '../../../sdk/testing/application-tracing.ts'
 
-const { batches, listens, starts, traces, ...options } = JSON.parse(process.argv[2] ?? '{}')
+const { batches, listens, starts, starves, traces, ...options } = JSON.parse(
+  process.argv[2] ?? '{}',
+)
 const isHeld = (): boolean => existsSync('hold')
 const note = (id: string, pid = process.pid): void => appendFileSync('began', `${id} ${pid}\n`)
 
@@ -41,6 +43,12 @@ const jobs = [
     })
     await sleep(3_600_000)
   }),
+  define('litter', () => {
+    setImmediate(() => {
+      block()
+      throw new Error('left behind')
+    })
+  }),
   define('exhaust', () => {
     for (;;) kept.push(Array.from({ length: 100_000 }))
   }),
@@ -59,6 +67,10 @@ const noteStart: Middleware = ({ context }, next) => {
 }
 
 if (isJobProcess()) process.on('SIGTERM', () => process.exit(2))
+if (isJobProcess() && starves) {
+  // The process runs out of memory while it reads a task that comes in several chunks.
+  Buffer.concat = () => process.exit(137)
+}
 if (traces) setUpTracing()
 if (listens) createServer().listen(listens, '127.0.0.1').unref()
 if (isJobProcess() && existsSync('broken')) throw new Error('a broken deploy')

@@ -52,6 +52,8 @@ function isAlive(pid: number): boolean {
 const waitForDeath = (trial: Trial, pids: readonly number[]): Promise<void> =>
   trial.waitFor('the processes have ended', () => !pids.some(isAlive))
 
+const forking = { command: [process.execPath, join(import.meta.dirname, 'forking-main.ts')] }
+
 const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<void>>> = {
   async 'a job that blocks keeps its lease, delays no other, and dies with its worker'(trial) {
     const { client } = trial
@@ -118,6 +120,41 @@ const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
     assert.equal(endReason, 'OUTCOME_UNKNOWN')
     trial.release()
     assert.deepEqual(await trial.waitForEnd(neighbour), ['COMPLETED', 'SUCCEEDED'])
+  },
+
+  async 'a job that never began does not pay for what an earlier one has left behind'(trial) {
+    startWorker(trial, { processes: 1, killAfter: '1s', starves: true })
+    await runToEnd(trial, 'litter')
+    const atMostOnce = await enqueue(trial, 'pid', { deliveryGuarantee: 'AT_MOST_ONCE' })
+    await trial.client.waitTask(atMostOnce, { states: ['RUNNING'], timeoutMs: 180_000 })
+    trial.release()
+    assert.deepEqual(await trial.waitForEnd(atMostOnce), ['COMPLETED', 'SUCCEEDED'])
+    assert.match(trial.log, /a job process ended with an uncaught Error: left behind/)
+
+    trial.write('hold', '')
+    await runToEnd(trial, 'litter')
+    const timed = await enqueue(trial, 'pid', { attemptTimeoutMs: 2_000 })
+    assert.deepEqual(await trial.waitForEnd(timed), ['COMPLETED', 'SUCCEEDED'])
+    assert.match(trial.log, /too busy with other work/)
+
+    // This task ends every process before its handler is called, so it must not be handed back.
+    const { taskId, lastError } = await runToEnd(trial, 'pid', { payload: 'x'.repeat(200_000) })
+    assert.deepEqual([lastError?.errorType, listPids(trial, taskId)], ['ProcessCrashed', []])
+  },
+
+  async 'a job whose lease has expired goes on, until its task is cancelled'(trial) {
+    const worker = startWorker(trial, { processes: 1, killAfter: 0, leaseTtl: '5s' })
+    const taskId = await enqueue(trial, 'block', { retry: { maxAttempts: 3 } })
+    const pids = await waitForBlock(trial, taskId)
+    worker.kill('SIGSTOP')
+    await trial.waitForAttemptEnd(taskId)
+    worker.kill('SIGCONT')
+    // No worker runs this task. It ends once the worker has heard that the lease is gone.
+    await runToEnd(trial, 'nobody', { startDeadlineMs: 3_000 })
+    assert.ok(pids.every(isAlive))
+    await trial.client.cancelTask(taskId)
+    await waitForDeath(trial, pids)
+    await trial.waitForLog(/cancelled, and the job did not stop/)
   },
 
   async 'a worn process is replaced, and a job that outlasts the stop loses no attempt'(trial) {
@@ -197,13 +234,33 @@ const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
   },
 }
 
+async function checkForking(trial: Trial): Promise<void> {
+  const refusals = {
+    cluster: /entry.* is required under node:cluster/,
+    entry: /a job process called cluster\.fork\(\)/,
+    thread: /processes.* would multiply/,
+  }
+  for (const [way, refusal] of Object.entries(refusals)) {
+    const worker = trial.startWorker([way])
+    await trial.waitForExit(worker)
+    await trial.waitForLog(refusal)
+    assert.equal(worker.exitCode, 1)
+  }
+  trial.startWorker(['guarded'])
+  assert.equal((await runToEnd(trial, 'pid')).state, 'COMPLETED')
+  assert.doesNotMatch(trial.log, /has multiplied/)
+}
+
 test('a Node worker runs its jobs in processes', { concurrency: 3 }, async (t) => {
   const cluster = await clusterFor(t, { nodes: 1, shards: 4 })
   await cluster.start()
   const chosen = Object.entries(cases).filter(([name]) => name.includes(process.env['CASES'] ?? ''))
-  await Promise.all(
-    chosen.map(([name, run]) =>
+  await Promise.all([
+    ...chosen.map(([name, run]) =>
       t.test(name, async (sub) => run(await Trial.create(sub, cluster, program), sub)),
     ),
-  )
+    t.test('a program that runs itself again never multiplies', async (sub) =>
+      checkForking(await Trial.create(sub, cluster, forking)),
+    ),
+  ])
 })

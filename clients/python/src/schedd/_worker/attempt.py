@@ -251,6 +251,11 @@ class WorkerAttempt:
                 is_first = False
                 await self._heartbeat()
                 self._set_alarm()
+        # A job that has lost its lease keeps its process until its timeout, unless the task is
+        # cancelled. Even without a lease, the answer to a heartbeat tells of that.
+        while self._context.kills_handlers and self._task._stop.cause == "LEASE_LOST":
+            await asyncio.sleep(interval)
+            await self._heartbeat()
 
     def _seconds_to_renewal(self, interval: float) -> float:
         return self._renewed + interval - monotonic()

@@ -126,9 +126,15 @@ class _Server:
                 if isinstance(message, messages.Stopping):
                     self._stopping.set()
                     continue
+                if isinstance(message, messages.Offer):
+                    # The loop answers, since an earlier job may have left something that blocks it.
+                    loop.call_soon_threadsafe(self._link.send, messages.Accepted())
+                    continue
                 receive = self._start if isinstance(message, messages.Run) else self._abort
                 loop.call_soon_threadsafe(receive, message)
-        # The worker has died. Its tasks will go to other workers, so they must not go on here.
+        # Tasks that cannot be read have to pay, or they would end one process after another.
+        self._link.send(messages.Accepted())
+        # Otherwise the worker has died. Its tasks go to other workers, and must not go on here.
         os.killpg(0, signal.SIGKILL)
 
     def _start(self, run: messages.Run) -> None:

@@ -27,6 +27,10 @@ def key_of(task: WorkerTask) -> AttemptKey:
     return task.task_id, task.fencing_token
 
 
+class Offer(NamedTuple):
+    """Comes just before each `Run`, and is answered with `Accepted` (PROCESS-5)."""
+
+
 class Run(NamedTuple):
     """Asks the process to run one task, or the tasks of one batch."""
 
@@ -54,6 +58,10 @@ class Ready(NamedTuple):
     """Says that the process has imported the application."""
 
 
+class Accepted(NamedTuple):
+    """Says that the offered tasks may have begun, so that they pay if the process ends."""
+
+
 class Logged(NamedTuple):
     key: AttemptKey
     level: int
@@ -76,8 +84,8 @@ class Done(NamedTuple):
     memory_bytes: int
 
 
-ToProcess = Run | Abort | Stopping | Exit
-ToWorker = Changed | Ready | Logged | Progressed | Stepped | Done
+ToProcess = Offer | Run | Abort | Stopping | Exit
+ToWorker = Changed | Ready | Accepted | Logged | Progressed | Stepped | Done
 
 
 def pack(message: ToProcess | ToWorker) -> bytes:

@@ -3,6 +3,9 @@
 The worker keeps the leases and sends the reports. A job that crashes, hangs or holds the
 interpreter's lock therefore affects no other job, and its failure is reported at once.
 
+A task pays for the end of its process only if the process has accepted it, and is otherwise handed
+back (PROCESS-5). An earlier job may have left a thread or a coroutine that crashes or blocks.
+
 A job process is a new interpreter that runs the worker's own command line. It is not forked,
 because a fork would share the database connections that the application opened while it was
 imported, and would lack their pools' threads.
@@ -168,6 +171,11 @@ class ProcessPool:
                 logger.error("%s", self.start_failure)
                 self._on_change()
                 await asyncio.sleep(RESTART_PAUSE_SECONDS)
+            elif not process.is_end_explained:
+                logger.error("a job process %s", ending)
+                # A thread of the start-up code may end each process as soon as it is ready.
+                if process.job_count == 0:
+                    await asyncio.sleep(RESTART_PAUSE_SECONDS)
 
     def _accept_changed_code(self) -> bool:
         """Returns whether a process may run jobs although its code is not the worker's."""
@@ -195,6 +203,9 @@ class _Process:
         accept_changed_code: Callable[[], bool],
     ) -> None:
         self.is_ready = False
+        self.is_end_explained = False
+        """Whether the worker has asked the process to exit, or a task's error tells of its end."""
+        self.job_count = 0
         self.tasks: dict[AttemptKey, WorkerTask] = {}
         self._settings = settings
         self._on_idle = on_idle
@@ -204,7 +215,7 @@ class _Process:
         self._outcomes: asyncio.Future[Sequence[Outcome]] | None = None
         self._deadlines: dict[AttemptKey, float] = {}
         self._kill_timer: asyncio.TimerHandle | None = None
-        self._job_count = 0
+        self._has_accepted = False
         self._is_ending = False
         self._was_killed = False
 
@@ -254,15 +265,22 @@ class _Process:
             if self._child.returncode is None:
                 self._kill()
             ending = _describe_exit(await self._child.wait())
-            if self.tasks:
+            if self.tasks and self._has_accepted:
+                self.is_end_explained = True
                 self._finish([self._build_failure(task, ending) for task in self.tasks.values()])
+            elif self.tasks:
+                self._finish([RELEASED] * len(self.tasks))
+                if self._was_killed:
+                    ending = "was killed, because it was too busy with other work to begin its job"
         return ending
 
     def run(self, tasks: Sequence[WorkerTask]) -> asyncio.Future[Sequence[Outcome]]:
         self.tasks = {key_of(task): task for task in tasks}
         self._outcomes = self._loop.create_future()
         self.announce_stop()
-        self._writer.write(messages.pack(messages.Run([task._assignment for task in tasks])))
+        self._has_accepted = False
+        run = messages.Run([task._assignment for task in tasks])
+        self._writer.write(messages.pack(messages.Offer()) + messages.pack(run))
         self._deadlines = {key: self._compute_deadline(task) for key, task in self.tasks.items()}
         self._kill_at(max(self._deadlines.values()))
         for key, task in self.tasks.items():
@@ -272,7 +290,15 @@ class _Process:
     def announce_stop(self) -> None:
         """Tells the running job that the worker is stopping. `run` tells any later one."""
         if not self._is_ending and any(task.stopping.is_set() for task in self.tasks.values()):
-            self._writer.write(messages.pack(messages.Stopping()))
+            self._send_to_job(messages.Stopping())
+
+    def _send_to_job(self, message: messages.Abort | messages.Stopping) -> None:
+        if self._writer.is_closing():
+            return
+        self._writer.write(messages.pack(message))
+        # If the process has just died, the write fails, and asyncio drops what it has not read yet.
+        # That may include `Accepted`, and a task that has begun must never be handed back.
+        self._has_accepted |= self._writer.is_closing()
 
     def _compute_deadline(self, task: WorkerTask) -> float:
         timeout = task.record.attempt_timeout or timedelta(days=1)
@@ -288,7 +314,7 @@ class _Process:
     def _abort(self, key: AttemptKey, cause: AbortCause) -> None:
         if key not in self.tasks or self._is_ending:
             return
-        self._writer.write(messages.pack(messages.Abort(key, cause)))
+        self._send_to_job(messages.Abort(key, cause))
         # A lost lease is no reason to kill. The cluster may only be unreachable, and then still
         # accepts the job's success. The deadline that follows from the timeout remains.
         if cause != "LEASE_LOST":
@@ -310,7 +336,9 @@ class _Process:
         self._kill_group()
 
     def _receive(self, message: messages.ToWorker) -> None:
-        if isinstance(message, messages.Logged):
+        if isinstance(message, messages.Accepted):
+            self._has_accepted = True
+        elif isinstance(message, messages.Logged):
             if message.key in self.tasks:
                 self.tasks[message.key]._output.add_line(message.level, message.text)
         elif isinstance(message, messages.Progressed):
@@ -319,7 +347,7 @@ class _Process:
         elif isinstance(message, messages.Stepped):
             self._renew_timeout(message.key)
         elif isinstance(message, messages.Done):
-            self._job_count += len(self.tasks)
+            self.job_count += len(self.tasks)
             self._finish(message.outcomes)
             self._retire_if_worn(message.memory_bytes)
             self._on_idle()
@@ -343,11 +371,11 @@ class _Process:
             text = "job process %d uses %d MiB, which is more than --max-memory: replacing it"
             logger.info(text, self._child.pid, memory_bytes >> 20)
             self._retire()
-        elif self._job_count >= self._settings.jobs_max:
+        elif self.job_count >= self._settings.jobs_max:
             self._retire()
 
     def _retire(self) -> None:
-        self._is_ending = True
+        self._is_ending = self.is_end_explained = True
         self._writer.write(messages.pack(messages.Exit()))
         self._kill_at(self._loop.time() + EXIT_SECONDS_MAX)
 
