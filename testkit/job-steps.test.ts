@@ -66,40 +66,31 @@ test('the timers of steps follow real time under fake timers', async (t) => {
   assert.equal(await handle.result(), 'timed out')
 })
 
-test('a step warns once for each job of options that it does not know, and goes on', async (t) => {
+test('a new step refuses an option that it does not know, and a stored one goes on', async (t) => {
   const mail = job('mail', { run() {} })
-  const inngest = { timeout: '1h', event: 'order/approved', if: 'data.ok' }
+  let more: object = {}
   const order = job('order', {
-    async run(_: void, { step, task }) {
-      await step.waitFor('approval', inngest)
-      const misspelt = { timeout: '1h', shema: {} }
-      await step.waitFor('payment', misspelt)
-      const stray = { id: `mail-${task.taskId}`, retries: 3 }
-      return (await step.enqueue('mail', mail.with(), stray)).id
-    },
+    run: (isMail: boolean, { step }): Promise<unknown> =>
+      isMail
+        ? step.enqueue('mail', mail.with(), more)
+        : step.waitFor('approval', { timeout: '1h', ...more }),
   })
-  const { schedd, clock } = await startRecordingCluster(t, { shards: 2 })
-  const warnings: string[] = []
-  await schedd.work(application({ name: 'shop', jobs: [mail, order] }), {
-    log: (level, message) => void (level === 'WARNING' && warnings.push(message)),
-  })
-  const handles = [await order.enqueue(), await order.enqueue()]
-  await clock.advance('3h')
-  for (const handle of handles) assert.equal(await handle.result(), `mail-${handle.id}`)
-  assert.deepEqual(
-    warnings.map((text) =>
-      /^the step (\w+) of the job order ignores (.*), which/.exec(text)?.slice(1),
-    ),
-    [
-      ['approval', 'event, if'],
-      ['payment', 'shema'],
-      ['mail', 'retries'],
-    ],
-  )
-  assert.match(
-    warnings[0] ?? '',
-    /Inngest's event: .*handle\.signal.*Inngest's if: .*choose the job/,
-  )
+  const { clock, client } = await working(t, mail, order)
+  const waiting = await order.enqueue(false)
+  await clock.advance('1m')
+  const mistakes = [
+    [false, { shema: {} }, /does not know shema.*Instead of shema, write schema/],
+    [false, { event: 'a', if: 'b' }, /Inngest's event: .*handle\.signal.*Inngest's if: .*choose/],
+    [true, { if_exists: 'keep' }, /Instead of if_exists, write ifExists/],
+  ] as const
+  for (const [isMail, options, message] of mistakes) {
+    more = options
+    const handle = await order.enqueue(isMail)
+    await assert.rejects(handle.result(), message)
+    assert.deepEqual(await client.getTaskSteps(handle.id), [])
+  }
+  await waiting.signal('approval', 'yes')
+  assert.equal(await waiting.result(), 'yes')
 })
 
 test('a batch that takes a step fails at once, and is told why', async (t) => {

@@ -8,19 +8,26 @@ export function readChoice<Name extends string>(
   names: readonly Name[],
 ): Reading<Name> {
   const prefix = sharedPrefix(names)
-  const plain = (name: string): string => name.toLowerCase().replaceAll(/[\s_-]+/g, '')
   const wanted = plain(text.trim())
   const short = (name: string): string => name.slice(prefix.length)
   const found = names.find((name) => plain(name) === wanted || plain(short(name)) === wanted)
   if (found !== undefined) return readAs(found)
-  const near = (wanted.length > guessedCharsMax ? [] : names)
-    .map((name) => ({ name: short(name), edits: distance(plain(short(name)), wanted) }))
-    .sort((a, b) => a.edits - b.edits)[0]
-  const guess =
-    near !== undefined && near.edits <= wanted.length / 3 ? `; did you mean ${near.name}?` : ''
+  const closest = findClosestName(text, names.map(short))
+  const guess = closest === undefined ? '' : `; did you mean ${closest}?`
   const known = names.map(short).filter((name) => name !== 'UNSPECIFIED')
   return unreadable(`${quoteInput(text)} is not known`, `use ${known.join(', ')}${guess}`)
 }
+
+/** Returns the name for which the text may be a typo, if there is one. */
+export function findClosestName(text: string, names: readonly string[]): string | undefined {
+  const wanted = plain(text)
+  const near = (wanted.length > guessedCharsMax ? [] : names)
+    .map((name) => ({ name, edits: distance(plain(name), wanted) }))
+    .sort((a, b) => a.edits - b.edits)[0]
+  return near !== undefined && near.edits <= wanted.length / 3 ? near.name : undefined
+}
+
+const plain = (name: string): string => name.toLowerCase().replaceAll(/[\s_-]+/g, '')
 
 /** Returns the prefix that all names share, up to and including its last `_`. */
 export function sharedPrefix(names: readonly string[]): string {

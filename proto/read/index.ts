@@ -1,7 +1,7 @@
 // Parsers of user input, shared by CLI options, files, REST bodies and the SDK. They accept
 // anything unambiguous, and refuse the rest with a reason and an example.
 
-export { readChoice } from './choice.ts'
+export { findClosestName, readChoice } from './choice.ts'
 export { formatDuration, readDuration, spanToMs } from './duration.ts'
 export { readJson } from './json.ts'
 export { type Bounds, readInteger, readNumber } from './number.ts'

@@ -1,6 +1,7 @@
-// Finds the options that a step does not know. They cause a warning instead of an error, because an
-// error would also fail the jobs that are already suspended at such a step.
+// Finds the options that a step does not know, and says what to write instead. A new step with such
+// an option is refused. A stored one only warns, because its job would otherwise be stranded.
 
+import { findClosestName } from '../../proto/index.ts'
 import { callOnlyOptions, taskOptions } from './generated-options.ts'
 
 const knownOptions = {
@@ -39,13 +40,15 @@ export function findUnknownOptions(method: StepMethod, options: unknown): string
     .map(([name]) => name)
 }
 
-/** Builds the part of the warning that follows the names of the step and its job. */
-export function formatUnknownOptions(method: StepMethod, names: readonly string[]): string {
-  const advice = names.flatMap((name) =>
-    method === 'waitFor' && waitAdvice.has(name)
-      ? [`Instead of Inngest's ${name}: ${waitAdvice.get(name)}`]
-      : [],
-  )
-  const ignored = `ignores ${names.join(', ')}, which step.${method} does not know`
-  return [ignored, usages[method], ...advice].join('. ')
+export function explainUnknownOptions(method: StepMethod, names: readonly string[]): string {
+  const advice = names.flatMap((name) => adviseOn(method, name) ?? [])
+  const unknown = `step.${method} does not know ${names.join(', ')}`
+  return [unknown, usages[method], ...advice].join('. ')
+}
+
+function adviseOn(method: StepMethod, name: string): string | undefined {
+  if (method === 'waitFor' && waitAdvice.has(name))
+    return `Instead of Inngest's ${name}: ${waitAdvice.get(name)}`
+  const meant = findClosestName(name, knownOptions[method])
+  return meant && `Instead of ${name}, write ${meant}`
 }

@@ -29,7 +29,7 @@ import { convertRefusal, rebuildStepError, rememberErrorClass } from './step-err
 import { StepFlow, unsettled } from './step-flow.ts'
 import { StepGuard } from './step-guard.ts'
 import { hasEnded, StepJournal, type StepKind, type StoredStep } from './step-journal.ts'
-import { findUnknownOptions, formatUnknownOptions, type StepMethod } from './step-options.ts'
+import { explainUnknownOptions, findUnknownOptions, type StepMethod } from './step-options.ts'
 import { StepOrder, type Ticket } from './step-order.ts'
 import { type SavedStep, StepStore } from './step-store.ts'
 import {
@@ -112,8 +112,8 @@ export class StepRunner implements Steps {
     work: (step: RunningStep) => T,
     stray?: unknown,
   ): Promise<AfterJson<Awaited<T>>> {
-    this.#warnOfOptions('run', given, stray)
     return this.#take(given, 'RUN', async (name, stored) => {
+      this.#checkOptions('run', name, stray, stored)
       const isDone = stored?.state === 'STEP_STATE_COMPLETED'
       const attemptNumber = (stored?.attemptCount ?? 0) + 1
       const json = isDone ? stored.result : await this.#runAndSave(name, attemptNumber, work)
@@ -123,8 +123,8 @@ export class StepRunner implements Steps {
   }
 
   sleep(given: string, until: Duration | Date, stray?: unknown): Promise<void> {
-    this.#warnOfOptions('sleep', given, stray)
     return this.#take<void>(given, 'SLEEP', async (name, stored) => {
+      this.#checkOptions('sleep', name, stray, stored)
       if (stored !== undefined) return undefined
       const time =
         until instanceof Date
@@ -136,8 +136,8 @@ export class StepRunner implements Steps {
   }
 
   waitFor<Value>(given: string, options: WaitForOptions<Value>): Promise<Value | undefined> {
-    this.#warnOfOptions('waitFor', given, options)
     return this.#take<Value | undefined>(given, 'SIGNAL', async (name, stored) => {
+      this.#checkOptions('waitFor', name, options, stored)
       if (options?.timeout === undefined)
         throw new InvalidStep(name, "it needs a timeout, as in { timeout: '3d' }")
       if (stored !== undefined) return await readSignal(stored, options)
@@ -157,8 +157,8 @@ export class StepRunner implements Steps {
   }
 
   call<Result>(given: string, job: Member<Result>, stray?: unknown): Promise<Result> {
-    this.#warnOfOptions('call', given, stray)
     return this.#take<Result>(given, 'CALL', async (name, stored) => {
+      this.#checkOptions('call', name, stray, stored)
       const planned = readPlan(name, job)
       if (stored === undefined) {
         await this.#store.createTask(name, planned, undefined)
@@ -175,24 +175,21 @@ export class StepRunner implements Steps {
     job: Member<Result>,
     options: StepEnqueueOptions = {},
   ): Promise<JobHandle<Result>> {
-    const unknown = this.#warnOfOptions('enqueue', given, options)
     return this.#take(given, 'ENQUEUE', async (name, stored) => {
+      this.#checkOptions('enqueue', name, options, stored)
       const planned = readPlan(name, job)
-      const known = unknown.length === 0 ? options : omitFields(options, unknown)
-      const taskId = stored?.taskId ?? (await this.#store.createTask(name, planned, known))
+      const taskId = stored?.taskId ?? (await this.#store.createTask(name, planned, options))
       return planned.handle(taskId)
     })
   }
 
-  /** Returns the names of the options that the step does not know. */
-  #warnOfOptions(method: StepMethod, given: string, options: unknown): string[] {
-    const names = findUnknownOptions(method, options)
-    if (names.length > 0) {
-      const step = `the step ${given} of the job ${this.#job.name}`
-      const message = `${step} ${formatUnknownOptions(method, names)}`
-      this.#job.warnOnce(`step.${method} ${names.toSorted().join()}`, message)
-    }
-    return names
+  #checkOptions(method: StepMethod, name: string, options: unknown, stored?: StoredStep): void {
+    const unknown = findUnknownOptions(method, options)
+    if (unknown.length === 0) return
+    const why = explainUnknownOptions(method, unknown)
+    if (stored === undefined) throw new InvalidStep(name, why)
+    const what = `the stored step ${name} of the job ${this.#job.name} goes on, but new ones fail`
+    this.#job.warnOnce(`step.${method} ${unknown.toSorted().join()}`, `${what}: ${why}`)
   }
 
   #take<T>(given: string, kind: StepKind, act: Act<T>): Promise<T> {
@@ -357,10 +354,6 @@ async function readSignal<Value>(
     name,
     `its result does not fit: ${violationsText(checked.violations)}; ${fix}`,
   )
-}
-
-function omitFields(options: object, names: readonly string[]): object {
-  return Object.fromEntries(Object.entries(options).filter(([name]) => !names.includes(name)))
 }
 
 function readPlan<Result>(name: string, job: Member<Result>): Planned<Result> {

@@ -33,6 +33,8 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
         refusedRepairs,
       "another job's schedule and an option that is not inherited warn, or are refused if strict":
         refusedSchedules,
+      'a step warns once for each job of options that it does not know, and goes on':
+        'a new step now refuses an option that it does not know',
       "tasks that are named after runs are neither listed nor removed with their schedule's runs":
         'the list of occurrences now also has the runs whose records are gone',
     },
