@@ -130,13 +130,13 @@ func TestTasksAreFoundByPayloadAndRunWithANewPolicy(t *testing.T) {
 	}})
 	equal(t, waitFor(t, client, "a").RetryPolicy.MaxAttempts, 7)
 	longer := PolicyChange{AttemptTimeout: time.Hour}
-	equal(t, finish(operations.RedriveDeadLetters(ctx, filter, longer, BulkOptions{})), 1)
+	equal(t, finish(operations.RedriveDeadLetters(ctx, filter, longer, BulkOptions{Force: true})), 1)
 	equal(t, waitFor(t, client, "a").AttemptTimeout, time.Hour)
 	waitFor(t, client, "b")
 	equal(t, must(client.DeadLetters.Redrive(ctx, "b", WithPolicy(longer), NewIdempotencyKey())).AttemptTimeout, time.Hour)
 	equal(t, finish(operations.RerunTasks(ctx, filter, PolicyChange{}, BulkOptions{})), 1)
 	equal(t, len(collect(client.Tasks.List(ctx, filter, ListOptions{}))), 2)
-	equal(t, must(client.Tasks.Rerun(ctx, "a")).Labels["schedd/rerun-of"], "a")
+	equal(t, must(client.Tasks.Rerun(ctx, "a", Force())).Labels["schedd/rerun-of"], "a")
 	_, err := operations.RerunTasks(ctx, TaskFilter{Payload: &PayloadFilter{}}, longer, BulkOptions{})
 	equal(t, errors.Is(err, ErrInvalidArgument), true)
 }

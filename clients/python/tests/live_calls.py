@@ -332,6 +332,9 @@ class LiveTest(unittest.TestCase):
         self.assertEqual(copy.retry_policy and copy.retry_policy.max_attempts, 7)
         tasks.cancel("b")
         self.assertEqual(tasks.rerun("b").labels, {"schedd/rerun-of": "b"})
+        with self.assertRaisesRegex(SchedulerError, "is doing its work"):
+            tasks.rerun("b")
+        tasks.rerun("b", force=True)
         purge = self.client.dead_letters.purge(only_settled=True)
         self.assertIn("whose work a rerun has done", purge.detail)
 
@@ -353,9 +356,9 @@ class LiveTest(unittest.TestCase):
             self.assertIn("raise NonRetryableError", attempt.error.stack if attempt.error else "")
             redriven = letters.redrive("a", payload="new", new_idempotency_key=True)
             self.assertRegex(redriven.renewed_idempotency_key, r"^a\+\d+$")
-            tasks.retry("b")
+            tasks.retry("b", force=True)
             for operation in (
-                letters.redrive_all(task_id_prefix="c", attempt_timeout=MINUTE),
+                letters.redrive_all(task_id_prefix="c", attempt_timeout=MINUTE, force=True),
                 letters.purge(task_id_prefix="d"),
             ):
                 self.assertEqual(

@@ -39,6 +39,11 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
         'the list of occurrences now also has the runs whose records are gone',
     },
   },
+  go: {
+    dropped: {
+      TestTasksAreFoundByPayloadAndRunWithANewPolicy: refusedRepairs,
+    },
+  },
   python: {
     dropped: {
       test_a_job_that_is_not_strict_only_warns:
