@@ -14,7 +14,7 @@ import { checkNamespace } from '../request/validate.ts'
 import { merge, readToken, toShardCursor, writeToken } from './reads/dead-letter-order.ts'
 import { parseTaskFilter } from './reads/filter-input.ts'
 import { resolveFilter } from './reads/filter-resolution.ts'
-import { redriveById } from './calls/redrive-call.ts'
+import { redriveById } from './redrive-call.ts'
 import {
   type FoundTask,
   foundToWire,

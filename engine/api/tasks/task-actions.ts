@@ -21,7 +21,7 @@ import {
 } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { warnOfHeldSignals } from './calls/signal-warnings.ts'
-import { redriveById } from './calls/redrive-call.ts'
+import { redriveById } from './redrive-call.ts'
 import { familyPrefix } from './groups/child-id.ts'
 import { waitersFirst } from './groups/family-order.ts'
 import {

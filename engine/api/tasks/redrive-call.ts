@@ -4,15 +4,15 @@
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import type { RetryTask } from '#machine'
-import type { CallContext } from '#engine/api/request/context'
-import type { RequestOf } from '#engine/api/request/methods'
-import { buildCommandGuards, isRefused } from '#engine/api/request/shard-calls'
-import { listContentWarnings } from '../input/content-warnings.ts'
-import { parseDueTime, readRequestTime } from '../input/task-input.ts'
-import { admitOverrides, assertOverridesFit, withOverrides } from '../input/task-overrides.ts'
-import { RelatedTasks } from '../reads/related-tasks.ts'
-import { assertRepairIsSafe } from '../reads/repair-hazards.ts'
-import { warnOfDroppedSignals } from './signal-warnings.ts'
+import type { CallContext } from '../request/context'
+import type { RequestOf } from '../request/methods'
+import { buildCommandGuards, isRefused } from '../request/shard-calls'
+import { listContentWarnings } from './input/content-warnings.ts'
+import { parseDueTime, readRequestTime } from './input/task-input.ts'
+import { admitOverrides, assertOverridesFit, withOverrides } from './input/task-overrides.ts'
+import { RelatedTasks } from './reads/related-tasks.ts'
+import { assertRepairIsSafe } from './reads/repair-hazards.ts'
+import { warnOfDroppedSignals } from './calls/signal-warnings.ts'
 import {
   buildChangeReply,
   locateTask,
@@ -20,7 +20,7 @@ import {
   type TaskContext,
   updateTriesMax,
   writeTask,
-} from './task-calls.ts'
+} from './calls/task-calls.ts'
 
 export async function redriveById(
   context: TaskContext,
