@@ -5,7 +5,8 @@ import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import type { LocalShard } from '#engine/leader/local-shard'
-import type { RequestOf, ShardCallName, WriteRequest } from '#engine/leader/shard-calls'
+import type { AnswerOf, RequestOf, ShardCallName, WriteRequest } from '#engine/leader/shard-calls'
+import { recordBytes } from '#engine/shard/query/record-bytes'
 import { serveCheckIn } from './membership/admission-handler.ts'
 import type { MetadataClient } from './metadata/metadata-client.ts'
 import { type NodeCalls, createUnknownCallError } from './node-calls.ts'
@@ -48,10 +49,12 @@ interface Services {
   readonly node: NodeCalls
   readonly shards?: ReadonlyMap<RaftGroupId, LocalShard>
   readonly metadata?: MetadataClient | undefined
+  /** Resolves when an answer of this size may be encoded (ANSWER-1). */
+  readonly takeTurn?: ((bytes: number) => Promise<void>) | undefined
 }
 
 export async function serveCall(call: WireCall, services: Services): Promise<WireCallAnswer> {
-  const { node, shards, metadata } = services
+  const { node, shards, metadata, takeTurn } = services
   const { kind, body, deadlineMs } = call
   try {
     if (kind === 'cluster') return { body: await node.serve(body) }
@@ -63,7 +66,14 @@ export async function serveCall(call: WireCall, services: Services): Promise<Wir
     const local = shards?.get(call.shard as RaftGroupId)
     if (local === undefined) throw createNotServedError(`shard ${call.shard}`)
     const request = decodeRequest(body)
-    return { body: encodeAnswer(await answerLocally(local, request, deadlineMs), request.bytesMax) }
+    const answer = await answerLocally(local, request, deadlineMs)
+    // Waits arrive as reads, and thousands may end at once.
+    if (request.name === 'read' && takeTurn !== undefined) {
+      const { tasks } = answer as AnswerOf<'read'>
+      const bytes = tasks.reduce((sum, task) => sum + (task ? recordBytes(task) : 0), 0)
+      await takeTurn(Math.min(bytes, answerBytesMax))
+    }
+    return { body: encodeAnswer(answer, request.bytesMax) }
   } catch (error) {
     return { error: errorToWire(error) }
   }

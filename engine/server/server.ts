@@ -55,6 +55,7 @@ import {
   reflectionHandler,
   reflectionMethod,
 } from '#engine/api/reflection/reflection-service'
+import { withAnswerTurns } from '#engine/api/request/answer-turns'
 import { withBoundedRequests } from '#engine/api/request/bounded-requests'
 import { unboxRequest, withBoxedRequests } from '#engine/api/request/boxed-requests'
 import { callsMax, computeHttpConnectionsMax, divideCalls } from '#engine/api/request/call-capacity'
@@ -75,6 +76,7 @@ import {
   unary,
   waitMaxMs,
 } from '#engine/api/request/status'
+import { withWorkTurns } from '#engine/api/request/work-turns'
 import { createWriteGate, withWriteGate } from '#engine/api/request/write-gate'
 import { resourceHandlers } from './resource-handlers.ts'
 import { credentialMethods } from '#engine/api/secrets/credential-service'
@@ -223,7 +225,7 @@ export function buildApiHandlers(node: ApiNode): Api {
   const table = () => store.table
   const backlog = (): Promise<void> | undefined => node.metadata.journal.backlog()
   const keepsFields = (): boolean => !node.metadata.migration.isPending
-  const leveled = withFieldLevels(withCallerTrace(methods, tracer), {
+  const leveled = withFieldLevels(withCallerTrace(withWorkTurns(methods, node.clock), tracer), {
     isUpgraded: () => router.allows('allFields'),
     levels: () => node.metadata.levels,
     refresh: (timeoutMs) => store.refresh(timeoutMs),
@@ -232,7 +234,7 @@ export function buildApiHandlers(node: ApiNode): Api {
   const authorized = guard?.withAuthorization(checked) ?? checked
   const audited = withAudit(authorized, { clock, random, write, backlog, warn, table, keepsFields })
   const gated = withMigrationGate(audited, node)
-  const calls = guard?.withAuthentication(gated) ?? gated
+  const calls = withAnswerTurns(guard?.withAuthentication(gated) ?? gated, node.clock)
   return { unary: calls, streams: withMigrationGateOnStreams(streams, node), gateway, maps, guard }
 }
 
@@ -265,7 +267,7 @@ export interface PublicServer {
   answer(
     path: string,
     request: object,
-    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'userAgent'>,
+    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'onSent' | 'userAgent'>,
   ): Promise<object>
   /** Logs the calls that access control refuses. It is undefined if access control is off. */
   readonly refusals: Refusals | undefined

@@ -65,8 +65,10 @@ class CallStream {
   readonly ended = Promise.withResolvers<void>()
   readonly #grpc: GrpcStream
   readonly #options: Options
-  readonly #caller: Pick<CallContext, 'peer' | 'proof' | 'hasHungUp'>
+  readonly #caller: Pick<CallContext, 'peer' | 'proof' | 'hasHungUp' | 'onSent'>
   readonly #unsent: Answer[] = []
+  /** These are called when all answers that are unsent now have been written. */
+  readonly #onSent: (() => void)[] = []
   #openCount = 0
   #lastSequence = 0
   #isWriting = false
@@ -75,7 +77,8 @@ class CallStream {
   constructor(grpc: GrpcStream, proof: Proof | undefined, options: Options) {
     this.#grpc = grpc
     this.#options = options
-    const caller = { peer: grpc.getPeer(), hasHungUp: () => grpc.cancelled }
+    const onSent = (act: () => void): void => (grpc.cancelled ? act() : void this.#onSent.push(act))
+    const caller = { peer: grpc.getPeer(), hasHungUp: () => grpc.cancelled, onSent }
     this.#caller = proof === undefined ? caller : { ...caller, proof }
     grpc.on('data', (message: Request | SchedulerError) => this.#receive(message))
     grpc.on('end', () => this.close())
@@ -86,7 +89,10 @@ class CallStream {
   }
 
   close(): void {
-    if (this.#grpc.cancelled) return this.ended.resolve()
+    if (this.#grpc.cancelled) {
+      for (const act of this.#onSent.splice(0)) act()
+      return this.ended.resolve()
+    }
     if (this.#isClosing) return
     this.#isClosing = true
     this.#grpc.write({ closing: true, lastSequence: this.#lastSequence })
@@ -140,7 +146,9 @@ class CallStream {
     }
     this.#openCount -= count
     this.#isWriting = true
+    const sentCount = count === this.#unsent.length ? this.#onSent.length : 0
     this.#grpc.write({ answers: this.#unsent.splice(0, count) }, () => {
+      if (sentCount > 0) for (const act of this.#onSent.splice(0, sentCount)) act()
       this.#isWriting = false
       this.#flush()
     })

@@ -49,6 +49,11 @@ export interface CallContext {
    * Returns whether the client has disconnected or cancelled. It is absent if that cannot happen.
    */
   readonly hasHungUp?: () => boolean
+  /**
+   * Calls `act` once the answer has left the node, or the client has gone. It is absent if the
+   * answer is not encoded.
+   */
+  readonly onSent?: (act: () => void) => void
   /** The request's trace headers, which have not been validated. */
   readonly trace?: TraceHeaders | undefined
   /**

@@ -12,6 +12,7 @@ import {
 } from '@grpc/grpc-js'
 import { type Clock, systemClock } from '#base/clock'
 import { errorTable, type FieldViolation, SchedulerError } from '#engine/kernel/errors'
+import { onceClosed } from '#engine/kernel/load/answer-budget'
 import {
   apiLimits,
   encodeStatus,
@@ -126,6 +127,7 @@ export function unary<Q, A>(
       ...from,
       peer: call.getPeer(),
       hasHungUp: () => call.cancelled,
+      onSent: (act) => onceClosed(call, act),
       ...(limits.readsTrace === true && {
         trace: readTraceHeaders((name) => call.metadata.get(name)),
       }),

@@ -3,7 +3,7 @@
 //   HTTP-1. A cross-origin page cannot change anything (CSRF): writes must be sent as JSON, which
 //       needs a CORS preflight, and that is refused.
 
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { status } from '@grpc/grpc-js'
 import { clientCertificateName } from '#engine/cluster/tls/secure-port'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -36,7 +36,7 @@ export interface GatewayOptions {
   readonly answer: (
     method: string,
     request: object,
-    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'userAgent'>,
+    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'onSent' | 'userAgent'>,
   ) => Promise<object>
   /** Called for unexpected errors, which have no error code. */
   readonly onError: (path: string, error: unknown) => void
@@ -53,9 +53,13 @@ export class RestGateway {
 
   /**
    * Handles an HTTP request, and never rejects. If a browser is signed in, `session` holds its
-   * credentials, which replace those of the request.
+   * credentials, which replace those of the request. The caller writes the answer to `outgoing`.
    */
-  async handle(request: IncomingMessage, session?: Proof): Promise<HttpAnswer> {
+  async handle(
+    request: IncomingMessage,
+    session?: Proof,
+    outgoing?: ServerResponse,
+  ): Promise<HttpAnswer> {
     const { routes, answer, onError } = this.options
     const verb = request.method ?? 'GET'
     const path = request.url ?? '/'
@@ -75,6 +79,9 @@ export class RestGateway {
         userAgent: request.headers['user-agent'] ?? '',
         proof: session ?? proof,
         hasHungUp: () => !request.socket.readable,
+        ...(outgoing && {
+          onSent: (act) => (outgoing.closed ? act() : outgoing.once('close', act)),
+        }),
         ...(trace && { trace }),
       })
       const answerJson = toJson(found.route.response, response as never, { emptyLists: true })

@@ -2,7 +2,7 @@
 // that carry a dashboard session. The paths are only for the dashboard of the same version, and are
 // not part of the public API.
 
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { TLSSocket } from 'node:tls'
 import { z } from 'zod'
@@ -93,12 +93,17 @@ export class SignInRoutes {
   /**
    * Serves an API call, with the credentials of its dashboard session if it has one. Never rejects.
    */
-  async callApi(api: RestGateway, request: IncomingMessage): Promise<HttpAnswer> {
+  async callApi(
+    api: RestGateway,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<HttpAnswer> {
     const { headers } = request
     const secret = readPageSecret(headers)
-    if (secret === undefined || this.#sessions === undefined) return await api.handle(request)
+    if (secret === undefined || this.#sessions === undefined)
+      return await api.handle(request, undefined, response)
     const proof = await this.#sessions.readCredentials(secret, readSessionCookie(headers, secret))
-    if (proof !== undefined) return await api.handle(request, proof)
+    if (proof !== undefined) return await api.handle(request, proof, response)
     // This is not counted as a failed authentication, because it is how the dashboard learns that
     // it has to renew a session.
     return errorAnswer(

@@ -6,6 +6,7 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import type { Recipient } from '#engine/kernel/load/answer-budget'
 import type { Transport } from '#raft/host/ports'
 import type { PeerSecurity } from '../tls/peer-security.ts'
 import type { LinkTraffic } from './peer-link.ts'
@@ -43,7 +44,8 @@ export interface PeerTransportOptions {
   readonly clock: Clock
   /** The TLS setup. If it is absent, peers are not authenticated. */
   readonly security?: PeerSecurity | undefined
-  readonly onCall: (call: WireCall) => Promise<WireCallAnswer>
+  /** `recipient` is absent for a call whose answer is small. */
+  readonly onCall: (call: WireCall, recipient?: Recipient) => Promise<WireCallAnswer>
   /** Returns whether this node is giving up its leaderships. */
   readonly isDraining: () => boolean
   /** Returns whether this node's disk is too full for new work. */

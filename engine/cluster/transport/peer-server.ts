@@ -14,6 +14,7 @@ import {
 } from '@grpc/grpc-js'
 import { type RaftGroupId, memberId, type NodeId, type Term } from '#base/brand'
 import { hostAndPort } from '#engine/kernel/addresses'
+import { onceClosed } from '#engine/kernel/load/answer-budget'
 import type { SnapshotAnswer, TransportHandler } from '#raft/host/ports'
 import { commandLevel } from '../metadata/feature-levels.ts'
 import type { PeerSecurity } from '../tls/peer-security.ts'
@@ -231,7 +232,8 @@ export class PeerServer {
     this.#checkSender(call.metadata)
     refuseIf(this.#names.checkClaimedIdentity(call, call.request.from))
     this.#checkNotGone(call.request.from, 0)
-    return await this.#options.onCall(call.request)
+    const onSent = (act: () => void): void => onceClosed(call, act)
+    return await this.#options.onCall(call.request, { peer: `node ${call.request.from}`, onSent })
   }
 
   async #servePing(call: ServerUnaryCall<WirePing, unknown>): Promise<WirePong> {

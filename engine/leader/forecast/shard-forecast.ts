@@ -7,7 +7,7 @@
 
 import { type Clock, nextTurn } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
-import { readMemoryPlan } from '#engine/kernel/memory-plan'
+import { readHeapBytes, readMemoryPlan } from '#engine/kernel/memory-plan'
 import type { ShardReplica } from '#engine/shard/replica'
 import { idOf, namespaceOf, type RecordChange, siblingKey } from '#machine'
 import type { StateStore } from '#storage'
@@ -54,6 +54,8 @@ export const shardForecastLimits = {
    * fit are left out.
    */
   slotsMax: 300_000,
+  /** A small node allows one slot for this much heap, since the responses of all shards meet there. */
+  heapBytesPerSlot: 2_048,
   /**
    * The maximum number of sources (sets of similar schedules) in a response. The largest are kept.
    */
@@ -126,6 +128,10 @@ export class ShardForecaster {
   readonly #options: Options
   readonly #meter: ThroughputMeter
   readonly #plans = new Map<string, CachedPlan>()
+  readonly #slotsMax = Math.min(
+    shardForecastLimits.slotsMax,
+    readHeapBytes() / shardForecastLimits.heapBytesPerSlot,
+  )
   #buildCount = 0
   #countedFromMs = 0
   #askedMs = 0
@@ -280,8 +286,7 @@ export class ShardForecaster {
       for (const slots of sampled.read(namespace, query)) {
         if (!matches(query, slots.queue)) continue
         slotCount += slots.slots.length
-        if (slotCount > shardForecastLimits.slotsMax)
-          return { found, sampledQueues, isWhole: false }
+        if (slotCount > this.#slotsMax) return { found, sampledQueues, isWhole: false }
         found.push(slots)
         sampledQueues.push(slots.queue)
       }
@@ -298,7 +303,7 @@ export class ShardForecaster {
       if (at % queuesPerTurn === queuesPerTurn - 1) await nextTurn(this.#options.clock)
       const slots = counts.read(queue, query)
       slotCount += slots.slots.length
-      if (slotCount > shardForecastLimits.slotsMax) return { found, isWhole: false }
+      if (slotCount > this.#slotsMax) return { found, isWhole: false }
       if (slots.slots.length > 0) found.push(slots)
     }
     return { found, isWhole: true }

@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
-import type { IncomingMessage, RequestListener } from 'node:http'
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import { status } from '@grpc/grpc-js'
@@ -14,6 +14,7 @@ import { errorAnswer } from '#engine/api/rest/rest-error'
 import type { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import { hostAndPort } from '#engine/kernel/addresses'
+import { answerLimits } from '#engine/kernel/load/answer-budget'
 import { Dashboard } from './dashboard.ts'
 import type { HealthMonitor } from '../monitoring/health-monitor.ts'
 import type { NodeLog } from '../process/log.ts'
@@ -45,7 +46,7 @@ export function createAdminRoutes(
   const sources = { log, health, refusals, security, gatewayAuditor }
   const collectMetrics = createMetricsCollector(node, sources)
   const pages = refusals === undefined ? createHostCheck(node, security) : undefined
-  const route = async (request: IncomingMessage): Promise<Reply> => {
+  const route = async (request: IncomingMessage, response: ServerResponse): Promise<Reply> => {
     const { url = '/', method, headers, socket } = request
     const isApi = url.startsWith('/v1/')
     // The path is empty if the URL is invalid, such as `//`. The API parses its own URLs.
@@ -61,7 +62,7 @@ export function createAdminRoutes(
       const code = status.PERMISSION_DENIED
       if (message !== undefined) return json(errorAnswer({ code, message, details: [] }))
     }
-    if (isApi) return json(await signIn.callApi(api, request))
+    if (isApi) return json(await signIn.callApi(api, request, response))
     if (path.startsWith('/auth/')) return json(await signIn.handle(request, path))
     if (path === joinPath) return json(await serveJoin(node, request, refusals))
     if (method !== 'GET' && method !== 'HEAD')
@@ -84,10 +85,21 @@ export function createAdminRoutes(
   return (request, response) => {
     // A slow node fails no call, so REST clients have to be told that they should leave.
     if (node.health.whyNotServing() !== undefined) response.setHeader('schedd-serving', 'false')
-    route(request)
-      .then((reply) => response.writeHead(reply.status, reply.headers).end(reply.body))
+    route(request, response)
+      .then((reply) => send(reply, response))
       .catch(() => response.destroy())
   }
+}
+
+function send({ status: code, headers, body }: Reply, response: ServerResponse): void {
+  const { socket } = response
+  if (body.length > answerLimits.smallBytesMax && socket !== null) {
+    // A client that has stopped reading would keep its answer in memory for good. Node closes the
+    // connection after this long without progress.
+    socket.setTimeout(answerLimits.stalledMs)
+    response.prependOnceListener('finish', () => socket.setTimeout(0))
+  }
+  response.writeHead(code, headers).end(body)
 }
 
 const knownPaths =

@@ -8,6 +8,7 @@ import { readStoredTopology } from '#engine/cluster/metadata/metadata-machine'
 import { checkNodeVersion } from '#engine/cluster/metadata/version-in-force'
 import { serveCall } from '#engine/cluster/peer-calls'
 import type { PeerNetwork, RemovalTombstone } from '#engine/cluster/transport/peer-network'
+import { AnswerBudget } from '#engine/kernel/load/answer-budget'
 import { version } from '#engine/kernel/version'
 import { toPeerAddresses } from './node-addresses.ts'
 import { assertSameRestore } from './restored-start.ts'
@@ -22,6 +23,7 @@ export function connectPeers(
   const { self, config, clock, sessionId, store, warn, onFatal } = node
   const stored = readStoredTopology(store)
   const listed = config.cluster.nodes
+  const answers = new AnswerBudget(clock)
   let leaving: Promise<void> | undefined
   const leave = async (tombstone: RemovalTombstone): Promise<void> => {
     const error = await acceptTombstone(store, self, tombstone)
@@ -52,10 +54,11 @@ export function connectPeers(
       if (!incarnations.knows(peer)) await assertSameRestore(node, peer)
       return await incarnations.admit(peer, theirs)
     },
-    onCall: (call) => {
+    onCall: (call, recipient) => {
       if (node.stopping) return serveCall(call, { node: node.cluster })
       const metadata = node.startedMetadata?.client
-      return serveCall(call, { node: node.cluster, shards: node.shards.locals, metadata })
+      const takeTurn = recipient && ((bytes: number) => answers.takeTurn(bytes, recipient))
+      return serveCall(call, { node: node.cluster, shards: node.shards.locals, metadata, takeTurn })
     },
     backlogged: () => node.shards.backlogged(),
     tombstoneFor: (peer, theirs) =>

@@ -78,9 +78,11 @@ export const taskReadMethods: Methods<'TaskService', ExplainContext> = {
     for (const [shard, names] of byShard) {
       for (let at = 0; at < names.length; at += readPerCallMax) {
         await read(shard, names.slice(at, at + readPerCallMax))
+        // A thousand large tasks must never be in memory together.
+        limitResponseSize(results)
       }
     }
-    return { results: limitResponseSize(results) }
+    return { results }
   },
 
   /** Lists a task's attempts, newest first. */
@@ -213,19 +215,20 @@ function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean)
 
 /**
  * Replaces the tasks that do not fit in the response with errors that say to request them again.
- * Clients would reject an oversized response.
+ * Clients would reject an oversized response. `results` has holes for the tasks not read yet.
  */
-function limitResponseSize(
-  results: readonly Output<'BatchTaskResult'>[],
-): Output<'BatchTaskResult'>[] {
+function limitResponseSize(results: Output<'BatchTaskResult'>[]): void {
+  const message = 'the answer is full: ask for this task again, with fewer others'
   let bytes = 0
-  return results.map((result) => {
+  for (const [at, result] of results.entries()) {
+    if (!result?.task) continue
     if (bytes >= apiLimits.pageBytesMax) {
-      const message = 'the answer is full: ask for this task again, with fewer others'
       const metadata = { limit: 'pageBytesMax' }
-      return failedItem(result.taskId, new SchedulerError('OVERLOADED', message, { metadata }))
+      results[at] = failedItem(
+        result.taskId,
+        new SchedulerError('OVERLOADED', message, { metadata }),
+      )
     }
-    bytes += (result.task?.payload?.length ?? 0) + (result.task?.result?.data?.length ?? 0)
-    return result
-  })
+    bytes += (result.task.payload?.length ?? 0) + (result.task.result?.data?.length ?? 0)
+  }
 }

@@ -1,0 +1,109 @@
+// Tests the turns of large answers and costly reads. A failure means that many valid calls at once
+// can fill a node's heap, or that one stalled client holds up the others.
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import { nextTurn, systemClock } from '#base/clock'
+import { SteppedClock } from '#engine/dispatch/permits/testing/stepped-clock'
+import type { SchedulerError } from '#engine/kernel/errors'
+import { answerLimits } from '#engine/kernel/load/answer-budget'
+import { withAnswerTurns } from './answer-turns.ts'
+import type { Handler } from './methods.ts'
+import { withWorkTurns } from './work-turns.ts'
+
+const payloadBytes = 100_000
+/** Eight answers fit into this heap's budget, and two on one connection. */
+const heapBytes = 16 * 8.5 * payloadBytes
+const shared = Buffer.alloc(payloadBytes)
+const [wait, cancel] = ['TaskService/WaitTask', 'TaskService/CancelTask']
+const settle = (): Promise<void> => nextTurn(systemClock)
+
+function createNode() {
+  const clock = new SteppedClock()
+  const echo: Handler = async (payload) => ({ task: { payload } })
+  const handlers = withAnswerTurns({ [wait]: echo, [cancel]: echo }, clock, heapBytes)
+  const [answered, refused, unread]: [string[], string[], (() => void)[]] = [[], [], []]
+  const ask = (
+    count: number,
+    peerOf: (at: number) => string,
+    payloadOf = () => shared,
+    path = wait,
+  ) => {
+    for (let at = 0; at < count; at += 1) {
+      const peer = peerOf(at)
+      const call = { timeoutMs: 1, peer, onSent: (act: () => void) => void unread.push(act) }
+      handlers[path]?.(payloadOf() as never, call).then(
+        () => answered.push(peer),
+        (error: SchedulerError) => refused.push(error.code),
+      )
+    }
+    return settle()
+  }
+  const readAll = async (): Promise<void> => {
+    for (; unread.length > 0; await settle()) for (const act of unread.splice(0)) act()
+  }
+  return { clock, answered, refused, ask, readAll }
+}
+
+test('ANSWER-1: waits for one task are answered a few at a time, and none is refused', async () => {
+  const { ask, answered, refused, readAll } = createNode()
+  await ask(200, String)
+  assert.equal(answered.length, 8)
+  await ask(
+    1,
+    () => 'small',
+    () => Buffer.alloc(100),
+  )
+  assert.equal(answered.at(-1), 'small')
+  await readAll()
+  assert.deepEqual([answered.length, refused], [201, []])
+})
+
+test('ANSWER-1: a stalled connection holds up only itself, and several only for a while', async () => {
+  const { ask, answered, clock } = createNode()
+  await ask(50, () => 'stalled')
+  await ask(1, () => 'other')
+  assert.deepEqual(answered, ['stalled', 'stalled', 'other'])
+  await ask(6, String)
+  assert.ok(!answered.includes('5'))
+  await clock.pass(answerLimits.stalledMs)
+  await settle()
+  assert.ok(answered.includes('5'))
+})
+
+test('ANSWER-3: reads are refused when too much waits, but writes are not', async () => {
+  const { ask, answered, refused, readAll } = createNode()
+  const own = () => Buffer.alloc(payloadBytes)
+  await ask(50, String, own)
+  assert.deepEqual(refused, Array(50 - 8 - 33).fill('OVERLOADED'))
+  await ask(50, String, own, cancel)
+  await readAll()
+  assert.equal(answered.length, 8 + 33 + 50)
+  await ask(20, String, own)
+  assert.equal(refused.length, 50 - 8 - 33, 'the sent answers no longer count')
+})
+
+test('forecasts take turns, a failed one frees its turn, and a late one is refused', async () => {
+  const clock = new SteppedClock()
+  const running: PromiseWithResolvers<object>[] = []
+  const path = 'ScheduleService/GetForecast'
+  const work: Handler = () => {
+    const one = Promise.withResolvers<object>()
+    running.push(one)
+    return one.promise
+  }
+  const forecast = withWorkTurns({ [path]: work }, clock, 192 * 2 ** 20)[path] as Handler
+  const ended = Promise.allSettled([1, 2, 3].map(() => forecast({} as never, { timeoutMs: 1_000 })))
+  assert.equal(running.length, 1)
+  running[0]?.reject({ code: 'NO_LEADER' })
+  await settle()
+  assert.equal(running.length, 2)
+  await clock.pass(1_000)
+  running[1]?.resolve({})
+  const codes = (await ended).map((one) =>
+    one.status === 'rejected' ? (one.reason as SchedulerError).code : 'OK',
+  )
+  assert.deepEqual(codes, ['NO_LEADER', 'OK', 'OVERLOADED'])
+  void forecast({} as never, { timeoutMs: 1_000 })
+  assert.equal(running.length, 3)
+})

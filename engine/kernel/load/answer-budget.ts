@@ -1,0 +1,125 @@
+// Makes large answers take turns. A thousand waits for one task wake in the same moment, and share
+// its record. But each encodes its own copy, which stays in memory until the client has read it.
+// So an answer waits before it is encoded, until earlier ones have left the node.
+//   ANSWER-1. The large answers that are being sent fit into one budget, of which a connection gets
+//       a quarter. A client that does not read therefore holds up only itself.
+//   ANSWER-2. Small answers never wait. The limits on open calls bound their sum.
+
+import type { Clock } from '#base/clock'
+import { readHeapBytes } from '../memory-plan.ts'
+
+export const answerLimits = {
+  smallBytesMax: 16 << 10,
+  /**
+   * An answer takes its share of the budget for at most this long, so that several stalled clients
+   * cannot block the others for good. The HTTP port closes a connection that stalls for as long.
+   */
+  stalledMs: 30_000,
+  connectionShare: 1 / 4,
+} as const
+
+/** The connection on which an answer leaves. */
+export interface Recipient {
+  /** The address and port of the client. */
+  readonly peer: string
+  /** Calls `act` once the answer has been written, or the caller has gone. That may be at once. */
+  readonly onSent: (act: () => void) => void
+}
+
+interface Connection {
+  readonly peer: string
+  sendingBytes: number
+  readonly waiting: { readonly bytes: number; readonly start: () => void }[]
+}
+
+export class AnswerBudget {
+  readonly #clock: Clock
+  readonly #bytesMax: number
+  /** The connections that have large answers. The one whose turn is next comes first. */
+  readonly #connections = new Map<string, Connection>()
+  #sendingBytes = 0
+  /** True while the answer whose turn is next waits for room in the node's budget. */
+  #isBlocked = false
+
+  constructor(clock: Clock, bytesMax: number = readHeapBytes() / 16) {
+    this.#clock = clock.forCallers ?? clock
+    this.#bytesMax = bytesMax
+  }
+
+  /** Returns whether an answer would have to wait if it took its turn now. */
+  isBusy(bytes: number, { peer }: Recipient): boolean {
+    const connection = this.#connections.get(peer)
+    if (this.#isBlocked || !this.#fitsNode(bytes)) return true
+    if (connection === undefined) return false
+    return connection.waiting.length > 0 || !this.#fitsConnection(bytes, connection)
+  }
+
+  /** Resolves when an answer of about this size may be encoded and sent. */
+  async takeTurn(bytes: number, { peer, onSent }: Recipient): Promise<void> {
+    if (bytes <= answerLimits.smallBytesMax) return
+    const connection = this.#connections.get(peer) ?? { peer, sendingBytes: 0, waiting: [] }
+    this.#connections.set(peer, connection)
+    await new Promise<void>((start) => {
+      connection.waiting.push({ bytes, start })
+      this.#startWaiting()
+    })
+    let isReleased = false
+    const release = (): void => {
+      if (isReleased) return
+      isReleased = true
+      timer.cancel()
+      this.#release(bytes, connection)
+    }
+    const timer = this.#clock.after(answerLimits.stalledMs, release)
+    onSent(release)
+  }
+
+  #release(bytes: number, connection: Connection): void {
+    this.#sendingBytes -= bytes
+    connection.sendingBytes -= bytes
+    const isIdle = connection.sendingBytes === 0 && connection.waiting.length === 0
+    if (isIdle) this.#connections.delete(connection.peer)
+    this.#startWaiting()
+  }
+
+  /** A connection that is served moves to the end of the map, where the loop meets it again. */
+  #startWaiting(): void {
+    this.#isBlocked = false
+    for (const connection of this.#connections.values()) {
+      const [next] = connection.waiting
+      if (next === undefined || !this.#fitsConnection(next.bytes, connection)) continue
+      // If smaller answers could pass this one, it might never get its turn.
+      this.#isBlocked = !this.#fitsNode(next.bytes)
+      if (this.#isBlocked) return
+      connection.waiting.shift()
+      connection.sendingBytes += next.bytes
+      this.#sendingBytes += next.bytes
+      this.#connections.delete(connection.peer)
+      this.#connections.set(connection.peer, connection)
+      next.start()
+    }
+  }
+
+  /** An answer that is larger than a bound is sent alone. */
+  #fitsNode(bytes: number): boolean {
+    return this.#sendingBytes === 0 || this.#sendingBytes + bytes <= this.#bytesMax
+  }
+
+  #fitsConnection(bytes: number, { sendingBytes }: Connection): boolean {
+    return (
+      sendingBytes === 0 || sendingBytes + bytes <= this.#bytesMax * answerLimits.connectionShare
+    )
+  }
+}
+
+/** The part of a gRPC call that tells when it is over. */
+interface GrpcCall {
+  readonly cancelled: boolean
+  once(event: 'cancelled', act: () => void): unknown
+}
+
+/** grpc-js reports every call as cancelled once its stream has closed, also after a success. */
+export function onceClosed(call: GrpcCall, act: () => void): void {
+  if (call.cancelled) act()
+  else call.once('cancelled', act)
+}
