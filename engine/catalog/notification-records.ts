@@ -54,6 +54,8 @@ export interface Alert {
   readonly subjects: readonly Subject[]
   /** The size of the problem, summed over all affected queues and schedules. */
   readonly weight: number
+  /** When the newest dead letter failed that a message has covered. */
+  readonly newestMs?: number
   readonly deliveries: readonly Delivery[]
   /** The cluster that raised the alert, if this cluster has since been restored from its backup. */
   readonly raisedBy?: string

@@ -7,7 +7,13 @@
 import { Packr } from 'msgpackr'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
 import { memoized } from '#engine/kernel/caches'
-import { type Problem, type ProblemKind, type ProblemSeverity, severities } from './problem.ts'
+import {
+  findNewestDeadLetterMs,
+  type Problem,
+  type ProblemKind,
+  type ProblemSeverity,
+  severities,
+} from './problem.ts'
 
 export const acknowledgementLimits = {
   /** How long an acknowledgement lasts. */
@@ -25,6 +31,8 @@ export interface Acknowledgement {
   readonly severity: ProblemSeverity
   /** The acknowledgement ends when the problem's count reaches this number. 0 means no limit. */
   readonly endCount: number
+  /** When the newest dead letter that it covers failed. */
+  readonly newestMs?: number
 }
 
 const packr = new Packr({ useRecords: false })
@@ -54,14 +62,18 @@ const kindsWithFixedStart: ReadonlySet<ProblemKind> = new Set([
 ])
 
 /**
- * Computes how much worse a problem may get before its acknowledgement ends. As for alerts, the
- * count has to double: one more failure matters after one, but not after hundreds.
+ * Computes how much worse a problem may get before its acknowledgement ends. The count has to
+ * double: one more failure matters after one, but not after hundreds. Dead letters are the
+ * exception, because hundreds of them may be months old, and must not hide today's.
  */
-export function computeAcknowledgementBounds({
-  kind,
-  severity,
-  count,
-}: Problem): Pick<Acknowledgement, 'severity' | 'endCount'> {
+export function computeAcknowledgementBounds(
+  problem: Problem,
+): Pick<Acknowledgement, 'severity' | 'endCount' | 'newestMs'> {
+  const { kind, severity, count } = problem
+  if (kind === 'DEAD_LETTERS') {
+    const newestMs = findNewestDeadLetterMs([problem])
+    return { severity, endCount: count + 1, ...(newestMs > 0 && { newestMs }) }
+  }
   if (pauses.has(kind)) return { severity: 'CRITICAL', endCount: 0 }
   return { severity, endCount: 2 * Math.max(1, count) }
 }
@@ -70,5 +82,7 @@ export function covers(given: Acknowledgement, problem: Problem, nowMs: number):
   const isGraver = severities.indexOf(problem.severity) < severities.indexOf(given.severity)
   const hasGrown = given.endCount > 0 && problem.count >= given.endCount
   const isAnother = kindsWithFixedStart.has(problem.kind) && (problem.sinceMs ?? 0) > given.atMs
-  return nowMs < given.untilMs && !isGraver && !hasGrown && !isAnother
+  // The count does not grow if old dead letters go while new ones come.
+  const hasNewer = findNewestDeadLetterMs([problem]) > (given.newestMs ?? Infinity)
+  return nowMs < given.untilMs && !isGraver && !hasGrown && !isAnother && !hasNewer
 }

@@ -123,3 +123,9 @@ export function formatNames(names: readonly string[], count = names.length): str
 
 export const joinSentences = (...parts: readonly (string | false | undefined)[]): string =>
   parts.filter(Boolean).join(' ')
+
+/** Returns when the newest dead letter of these problems failed, or 0 if that is not known. */
+export function findNewestDeadLetterMs(problems: readonly Problem[]): number {
+  const ofDead = problems.filter(({ kind }) => kind === 'DEAD_LETTERS')
+  return ofDead.reduce((ms, { sample }) => Math.max(ms, sample?.atMs ?? 0), 0)
+}

@@ -89,8 +89,10 @@ function fireAlert(before: Alert | undefined, step: Step): Alert {
   }
 }
 
-function buildAlertContent({ policy, found: { subjects, subjectCount, weight } }: Step) {
-  return { severity: policy.severity, subjects, subjectCount, weight }
+function buildAlertContent({ policy, found }: Step) {
+  const { subjects, subjectCount, weight, newestMs = 0 } = found
+  const content = { severity: policy.severity, subjects, subjectCount, weight }
+  return newestMs === 0 ? content : { ...content, newestMs }
 }
 
 function reviseAlert(alert: Alert, nowMs: number): Alert {
@@ -100,8 +102,11 @@ function reviseAlert(alert: Alert, nowMs: number): Alert {
 
 function hasGrown(alert: Alert, found: Evaluation): boolean {
   if (found.subjectCount > alert.subjectCount) return true
-  // Old dead letters or missed runs keep an alert open, which could hide a flood of new ones. So a
-  // doubling of their number also counts as growth.
+  // Old dead letters can keep an alert open for months, so each new one counts as growth. Their
+  // number would not show it if old ones go at the same time.
+  if ((found.newestMs ?? 0) > (alert.newestMs ?? alert.revisedMs)) return true
+  // Missed runs keep an alert open too, which could hide a flood of new ones. So a doubling also
+  // counts, as it does for dead letters that were undeleted.
   const isOfLosses = alert.condition === 'DEAD_LETTERS' || alert.condition === 'MISSED_RUNS'
   if (isOfLosses && found.weight >= 2 * alert.weight) return true
   // The severity has risen, as when a disk that was low is now full.

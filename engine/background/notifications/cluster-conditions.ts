@@ -6,7 +6,12 @@ import type { RuleMessage, Subject } from '#engine/catalog/notification-records'
 import type { Finding } from '#proto/findings'
 import { isLocationSubject } from '#engine/api/cluster/backup-health'
 import type { RankedProblem } from '#engine/api/problems/problem-list'
-import { type Problem, problemKey, severities } from '#engine/api/problems/problem'
+import {
+  findNewestDeadLetterMs,
+  type Problem,
+  problemKey,
+  severities,
+} from '#engine/api/problems/problem'
 import type { ProblemInputs } from '#engine/api/problems/scene'
 
 export interface ClusterMatch {
@@ -14,6 +19,8 @@ export interface ClusterMatch {
   readonly subjects: readonly Subject[]
   /** It rises with the severity of the worst subject. */
   readonly weight: number
+  /** When the newest dead letter among the problems failed. */
+  readonly newestMs?: number
   readonly isComplete: boolean
 }
 
@@ -70,6 +77,7 @@ export function findAnyProblems(
   return {
     subjects: open.map((problem) => ({ id: name(problem), detail: problem.words().title })),
     weight: severities.length - severities.indexOf(open[0]?.severity ?? 'WARNING'),
+    newestMs: findNewestDeadLetterMs(open),
     isComplete: !ranked.some(mayHideOne),
   }
 }

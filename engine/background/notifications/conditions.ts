@@ -9,7 +9,7 @@ import { toSingleLine } from '#engine/delivery/notifications/notification'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { Finding } from '#proto/findings'
 import type { RankedProblem } from '#engine/api/problems/problem-list'
-import type { Criteria, Problem } from '#engine/api/problems/problem'
+import { type Criteria, findNewestDeadLetterMs, type Problem } from '#engine/api/problems/problem'
 import {
   findDeadLetters,
   findFailingAttempts,
@@ -37,6 +37,8 @@ export interface Evaluation {
   readonly subjects: readonly Subject[]
   readonly subjectCount: number
   readonly weight: number
+  /** When the newest dead letter among the problems failed. */
+  readonly newestMs?: number
   /**
    * The ids of all subjects. The set may be empty for a condition that does not depend on the
    * previous evaluation.
@@ -104,12 +106,13 @@ export function evaluateCondition(
     subjects: selectWorstSubjects(subjects, condition),
     subjectCount: open.reduce((sum, { unnamedCount = 0 }) => sum + unnamedCount, subjects.length),
     weight: sumWeights(named),
+    newestMs: findNewestDeadLetterMs(named),
     ids: new Set(condition === 'FAILING_RECEIVERS' ? found.map(({ subject }) => subject) : []),
     isComplete: open.length === found.length && hasSeenAll(own, condition),
   }
 }
 
-function toEvaluation({ subjects, weight, isComplete }: ClusterMatch): Evaluation {
+function toEvaluation({ subjects, weight, newestMs = 0, isComplete }: ClusterMatch): Evaluation {
   return {
     subjects: subjects.slice(0, subjectsNamedMax).map(({ id, detail }) => ({
       id: toSingleLine(id, detailCharsMax),
@@ -117,6 +120,7 @@ function toEvaluation({ subjects, weight, isComplete }: ClusterMatch): Evaluatio
     })),
     subjectCount: subjects.length,
     weight,
+    newestMs,
     ids: new Set(subjects.map(({ id }) => id)),
     isComplete,
   }
@@ -157,6 +161,7 @@ function selectWorstSubjects(
     all,
     id: all[0]?.subject ?? '',
     weight: sumWeights(all),
+    newestMs: findNewestDeadLetterMs(all),
   }))
   type Match = (typeof matches)[number]
   const order = (a: Match, b: Match): number => b.weight - a.weight || compareText(a.id, b.id)
@@ -167,6 +172,9 @@ function selectWorstSubjects(
     worst.splice(worst.findLastIndex((known) => order(known, match) < 0) + 1, 0, match)
     if (worst.length > subjectsNamedMax) worst.pop()
   }
+  // Ten queues with many old dead letters must not crowd out the one that the message is about.
+  const newest = matches.reduce((a, b) => (b.newestMs > (a?.newestMs ?? 0) ? b : a), worst[0])
+  if (newest !== undefined && !worst.includes(newest)) worst.splice(-1, 1, newest)
   return worst.map(({ id, all }) => {
     const detail = toSingleLine(all.map(({ words }) => words().brief).join('; '), detailCharsMax)
     if (condition !== 'MISSED_RUNS') return { id, detail }

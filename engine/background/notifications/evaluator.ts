@@ -110,7 +110,8 @@ export class Evaluator {
       ],
       readsDue: readsAll || rules.some(({ lateTasks }) => lateTasks),
       readsSchedules: rules.some((rule) => rule.pausedSchedules || rule.missedRuns),
-      readsDetails: readsAll,
+      // The details say when the newest dead letter failed.
+      readsDetails: readsAll || rules.some(({ deadLetters }) => deadLetters),
     }
     const survey =
       rules.length === 0
