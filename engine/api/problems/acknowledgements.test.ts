@@ -39,7 +39,7 @@ test('PROBLEM-3: an acknowledgement says who and why, and ends at its time', asy
     note: 'in review',
     createTime: inHours(0),
     until: inHours(2),
-    endCount: '4',
+    endCount: '3',
   })
   assert.deepEqual(await p.lines(), ['dead-letters/small 1', `${id} 2 (known)`])
   const [summary] = (await p.list()).summaries
@@ -52,18 +52,19 @@ test('PROBLEM-3: an acknowledgement says who and why, and ends at its time', asy
   await assert.rejects(p.f.ask('UnacknowledgeProblem', { problemId: 'misspelt' }), /has no problem/)
 })
 
-test('PROBLEM-3: a problem is back when it has doubled, and stays back if it shrinks', async (t) => {
+test('PROBLEM-3: dead letters are back with the next one, and stay back if it goes', async (t) => {
   const p = await ProblemFixture.start(t)
   for (const taskId of ['a', 'b']) await p.f.addDeadLetter(taskId)
   await p.acknowledge(id)
+  await p.f.removeTask('b')
+  await p.f.prune()
+  assert.deepEqual(await p.lines(), [`${id} 1 (known)`])
+  await p.f.cluster.pass(1)
   await p.f.addDeadLetter('c')
+  assert.deepEqual(await p.lines(), [`${id} 2`], 'although their number has not grown')
   await p.f.prune()
-  assert.deepEqual(await p.lines(), [`${id} 3 (known)`])
-  await p.f.addDeadLetter('d')
-  assert.deepEqual(await p.lines(), [`${id} 4`])
-  await p.f.prune()
-  await p.f.removeTask('d')
-  assert.deepEqual(await p.lines(), [`${id} 3`])
+  await p.f.removeTask('c')
+  assert.deepEqual(await p.lines(), [`${id} 1`])
 })
 
 test('PROBLEM-3: a problem that has ended and begun again is new', async (t) => {

@@ -16,7 +16,9 @@ const deadLetters = {}
 
 test('an alert waits for fire_after and resolve_after, and does not flap', async (t) => {
   const f = await NotificationFixture.start(t)
-  await f.addRule({ deadLetters, fireAfter: null, resolveAfter: null })
+  // Each flap is a new dead letter, which would update the alert after the usual interval.
+  const groupInterval = { seconds: '3600' }
+  await f.addRule({ deadLetters, fireAfter: null, resolveAfter: null, groupInterval })
   await f.addDeadLetter('brief')
   assert.deepEqual([await f.summariesAfter(0), await f.summariesAfter(minuteMs - 1)], [[], []])
   await f.removeTask('brief')
@@ -46,11 +48,12 @@ test('queues are grouped into one alert, which is updated when it grows', async 
   assert.deepEqual(await f.summariesAfter(minuteMs), [])
   assert.deepEqual(await f.summariesAfter(4 * minuteMs), ['firing b,a,c'])
   const { generation } = f.context.store.table
-  await f.addDeadLetter('c2', 'c')
   assert.deepEqual(await f.summariesAfter(60 * minuteMs), [])
   assert.equal(f.context.store.table.generation, generation, 'a quiet round writes nothing')
+  await f.addDeadLetter('c2', 'c')
+  assert.deepEqual(await f.summariesAfter(1), ['firing b,c,a'], 'old ones do not hide a new one')
   for (const id of ['c3', 'c4', 'c5']) await f.addDeadLetter(id, 'c')
-  assert.deepEqual(await f.summariesAfter(1), ['firing c,b,a'], 'the dead letters have doubled')
+  assert.deepEqual(await f.summariesAfter(5 * minuteMs), ['firing c,b,a'])
   for (let at = 0; at < 10; at += 1) await f.addDeadLetter(`x${at}`, `x${at}`)
   const [many] = await f.after(5 * minuteMs)
   assert.equal(many?.title, '[FIRING] dead letters: 13 queues (namespace default, cluster test)')
