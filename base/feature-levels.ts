@@ -171,6 +171,8 @@ export const rulesSince = {
   defaultTimeoutsNeverOverlap: 17,
   /** A repeated deletion of a schedule names a run that it left, even if it cancelled none. */
   removalsRememberRuns: 17,
+  /** A dead letter stays unless a user's retention covers it, and a cancel ends it (DEAD-1). */
+  deadLettersStay: 17,
   /** A run that a pause skips or lets expire has no MISSED callback (CALLBACK-4). */
   pausesCallNoHandler: 17,
   /** An update of a schedule's runs gives manual and backfilled ones its payload and target. */

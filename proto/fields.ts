@@ -351,7 +351,7 @@ export const fieldRows: FieldTable = {
     },
     maxCount: {
       flag: '--dlq-keep <count>', help: 'newest dead letters to retain',
-      label: 'Dead letters to keep', hint: '100000',
+      label: 'Dead letters to keep', hint: 'no limit',
     },
     onFull: {
       flag: '--dlq-on-full <what>', help: 'at --dlq-keep: drop-oldest (default) or stop-dispatch',

@@ -240,6 +240,7 @@ export const apiLimits = {
   priorityAgingMsMax: dayMs,
   overdueAfterMsMin: secondMs,
   overdueAfterMsMax: 366 * dayMs,
+  /** A queue that stops at its dead-letter limit has this one, unless it names another. */
   deadLetterCountDefault: 100_000,
   deadLetterCountMax: 10_000_000,
   redrivePerSecondDefault: 10,

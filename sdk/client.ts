@@ -433,7 +433,10 @@ export class SchedulerClient {
     return taskOf(await this.calls.fetch('RedriveDeadLetter', 'task', request, options))
   }
 
-  /** Prevents further attempts. An attempt in flight is aborted, and named in the result. */
+  /**
+   * Prevents further attempts, including the redrive of a dead letter. An attempt in flight is
+   * aborted, and named in the result.
+   */
   async cancelTask(taskId: string, options: CancelOptions = {}): Promise<ChangedTask> {
     const request = { ...this.identifyTask(taskId, options), reason: options.reason ?? '' }
     return toChangedTask(await this.calls.call('CancelTask', request, options), 'CancelTask')

@@ -3,7 +3,7 @@
 import { parseDuration } from '../input/times.ts'
 import { announceTasks, bulkLimitOptions, parseBulkOptions, countTasks } from '../options/bulk.ts'
 import { flags, parsePauseEnd } from '../options/request-options.ts'
-import { liveStates } from '../options/task-filter.ts'
+import { cancellableStates } from '../options/task-filter.ts'
 import { toProtoJson } from '../output/output.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { command } from '../session/command.ts'
@@ -132,8 +132,8 @@ export const queueCommands = [
     usage: 'delete <id>',
     summary: 'delete a queue that has no unfinished tasks',
     options: {
-      '--force': 'cancel its tasks first, in an operation; new tasks are refused meanwhile',
-      '--dry-run': 'count its unfinished tasks without changing anything',
+      '--force': 'cancel its tasks and dead letters first; new tasks are refused meanwhile',
+      '--dry-run': 'count its unfinished tasks and dead letters without changing anything',
       ...flags.wait,
       ...flags.ifExists,
       ...flags.etag,
@@ -153,7 +153,7 @@ export const queueCommands = [
 ]
 
 const announceCancellation = (session: Session, queueId: string): Promise<void> =>
-  announceTasks(session, { queues: [queueId] }, { verb: 'cancels', states: liveStates })
+  announceTasks(session, { queues: [queueId] }, { verb: 'cancels', states: cancellableStates })
 
 /** DeleteQueue has no dry run, so this reads the queue and counts its tasks. */
 async function previewDeletion(
@@ -175,7 +175,7 @@ async function previewDeletion(
   }
   if (queueId === 'default') return await refuse('would not be deleted: it always exists')
   if (etag !== '' && etag !== queue.etag) return await refuse('would not be deleted: wrong etag')
-  const { count, lowerBound } = await countTasks(session, { queues: [queueId] }, liveStates)
+  const { count, lowerBound } = await countTasks(session, { queues: [queueId] }, cancellableStates)
   const tasks = `${lowerBound ? 'at least ' : ''}${count} task${count === 1 ? '' : 's'}`
   if (force) out.note(`this would cancel ${tasks}`)
   else if (count > 0) return await refuse(`has ${tasks}, so it needs --force`)

@@ -113,7 +113,11 @@ export const scheduleControlCommands = [
   command({
     usage: 'delete [ids...]',
     summary: 'delete schedules; their tasks remain',
-    options: { ...selectOptions, '--cancel-tasks': 'cancel unfinished tasks', ...flags.ifExists },
+    options: {
+      ...selectOptions,
+      '--cancel-tasks': 'cancel its unfinished and failed runs',
+      ...flags.ifExists,
+    },
     examples: ['schedule delete report', 'schedule delete --filter state=completed --wait'],
     notes: filterHelp,
     async run(session, options, ids) {

@@ -19,6 +19,7 @@ import { parsePairs } from '../input/name-value-pairs.ts'
 import type { Session } from '../session/session.ts'
 import {
   endedStates,
+  cancellableStates,
   liveStates,
   parseTaskFilter,
   taskFilterOptions,
@@ -42,6 +43,8 @@ export const taskBulkCommands = [
     summary: 'cancel tasks, so that no further attempt starts',
     options: idOrFilterOptions,
     examples: ['task cancel order-1', 'task cancel --queue mail --dry-run'],
+    notes:
+      'A dead letter is cancelled if you give its id, or --state failed. Other filters skip it.',
     async run(session, options, ids) {
       const { call, write, done, out, namespace } = session
       if (isByFilter(ids, options, selection)) {
@@ -52,7 +55,7 @@ export const taskBulkCommands = [
         const request = { namespace, filter, options: parseBulkOptions(options) }
         return await followOperation(session, await call('BulkCancelTasks', request), options)
       }
-      if (options.dryRun) return await preview(session, ids, 'cancelled', liveStates)
+      if (options.dryRun) return await preview(session, ids, 'cancelled', cancellableStates)
       const { etag = '', reason = '' } = options
       for (const taskId of ids) {
         const response = await write('CancelTask', { namespace, taskId, etag, reason })

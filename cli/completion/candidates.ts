@@ -7,7 +7,7 @@ import type { TaskState } from '#sdk'
 import { isRepeatable } from '../input/argument-guards.ts'
 import { readConfiguration } from '../settings/config-file.ts'
 import { type GlobalFlags, type Settings, resolveSettings } from '../settings/settings.ts'
-import { liveStates } from '../options/task-filter.ts'
+import { cancellableStates, liveStates } from '../options/task-filter.ts'
 import { listCommandChain, type Cursor, locateCursor } from './cursor.ts'
 import { findKnownWords } from './known-words.ts'
 import {
@@ -120,7 +120,7 @@ const toCandidate = (text: string): Candidate => ({ text, about: '' })
 
 /** The task states that a command applies to; other commands accept any. */
 const statesOfCommands: Readonly<Record<string, readonly TaskState[]>> = {
-  cancel: liveStates,
+  cancel: cancellableStates,
   run: liveStates,
   reschedule: liveStates,
   update: liveStates,

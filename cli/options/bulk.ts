@@ -12,7 +12,7 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 import { flags } from './request-options.ts'
 import { Session } from '../session/session.ts'
 import { parseOptionalInteger, parseOptionalNumber } from '../input/values.ts'
-import { liveStates } from './task-filter.ts'
+import { cancellableStates, liveStates } from './task-filter.ts'
 
 export const bulkLimitOptions = {
   '--dry-run': 'count the matches without changing anything',
@@ -90,7 +90,10 @@ export async function countTasks(
  * buffered runs. They are not tasks yet, so only a dry run of the operation finds them.
  */
 export async function countCancellable(session: Session, filter: TaskFilter): Promise<Count> {
-  if (!filter.scheduleId) return await countTasks(session, filter, liveStates)
+  const namesFailed =
+    filter.states?.includes('TASK_STATE_FAILED') || (filter.deadLetterReasons?.length ?? 0) > 0
+  const states = namesFailed ? cancellableStates : liveStates
+  if (!filter.scheduleId) return await countTasks(session, filter, states)
   const request = {
     namespace: session.namespace,
     filter,

@@ -4,7 +4,7 @@ import type { RequestOf } from '#sdk'
 import { announce, type Count, countTasks } from './bulk.ts'
 import type { ScheduleFilter } from './schedule-filter.ts'
 import type { Session } from '../session/session.ts'
-import { liveStates } from './task-filter.ts'
+import { cancellableStates } from './task-filter.ts'
 
 /** Each schedule costs a call, so beyond this many the count is a lower bound. */
 const countedSchedulesMax = 100
@@ -19,7 +19,7 @@ export async function announceCancelledTasks(
       'length' in selection ? [...new Set(selection)] : await listScheduleIds(session, selection)
     const total: Count = { count: 0, lowerBound: ids.length > countedSchedulesMax }
     for (const scheduleId of ids.slice(0, countedSchedulesMax)) {
-      const { count, lowerBound } = await countTasks(session, { scheduleId }, liveStates)
+      const { count, lowerBound } = await countTasks(session, { scheduleId }, cancellableStates)
       total.count += count
       total.lowerBound ||= lowerBound
     }

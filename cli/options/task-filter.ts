@@ -104,6 +104,8 @@ function parseStatesAndFailures({ state, failure }: Options<typeof taskFilterOpt
 
 export const liveStates = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] as const
 export const endedStates = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED'] as const
+/** A cancel by id also ends a dead letter. */
+export const cancellableStates = [...liveStates, 'FAILED'] as const
 export const taskStates: readonly TaskState[] = [...liveStates, ...endedStates]
 export const stateWords = [...taskStates, ...retryingWords]
 

@@ -8,6 +8,7 @@ import type { AuditOptions } from '#engine/dispatch/pass/auditor'
 import type { ClockQuorum } from './clock-quorum.ts'
 import type { Proposer } from './proposer.ts'
 import type { ScheduleCache } from './schedules/schedule-times.ts'
+import type { RetentionView } from './schedules/stored-retention.ts'
 
 export interface LeaderSchedulerOptions extends DispatchOptions, AuditOptions {
   readonly handle: RaftGroupHandle
@@ -18,6 +19,7 @@ export interface LeaderSchedulerOptions extends DispatchOptions, AuditOptions {
   /** Returns the executor session of a node's current process, or undefined if it is not known. */
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache
+  readonly queues?: RetentionView
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   /** Returns the cluster's feature level. */
   readonly clusterLevel: () => number

@@ -60,7 +60,7 @@ export class LeaderScheduler {
 
   constructor(options: LeaderSchedulerOptions) {
     this.options = options
-    const { clock, warn, schedules: cache, pauses, hosts } = options
+    const { clock, warn, schedules: cache, pauses, queues, hosts } = options
     const due = (): DueTasks => options.replica.due
     this.stalls = new StallWatch(options.passGapMsMax)
     this.advancer = new ClockAdvancer(options, this.stalls)
@@ -76,7 +76,7 @@ export class LeaderScheduler {
     this.auditor = new Auditor(this.grants, options)
     const lacksOutcomes = (): boolean =>
       options.replica.machine.level < rulesSince.schedulesRememberOccurrences
-    this.schedules = new ScheduleDriver({ due, clock, cache, warn, pauses, lacksOutcomes })
+    this.schedules = new ScheduleDriver({ due, clock, cache, warn, pauses, queues, lacksOutcomes })
     options.replica.listen({
       applied: (_entry, summary) => {
         if (!this.leading) return

@@ -195,6 +195,11 @@ export interface CancelTask extends ConditionalWrite {
   readonly reason?: string | undefined
   /** The id of the bulk operation. The task is marked with it, so that it can be undone. */
   readonly operation?: string | undefined
+  /**
+   * If true, a dead letter is cancelled too. Otherwise it stays, so that a task which fails just
+   * after a filter has selected it as unfinished is not lost.
+   */
+  readonly endsDeadLetter?: boolean | undefined
 }
 
 /** Makes a task wait again if this bulk operation has cancelled it. */
@@ -488,6 +493,8 @@ export interface ScheduleStep {
   readonly areRunsPaused?: boolean | undefined
   /** True if the leader's zone rules differ from those that planned the schedule (SCHEDULE-26). */
   readonly hasNewZoneRules?: boolean | undefined
+  /** True if a user has chosen the template's retention, although it does not say so (DEAD-1). */
+  readonly isRetentionSet?: boolean | undefined
   /** If set, these replace the schedule's pinned days. */
   readonly pinnedDays?: PinnedDays | undefined
   /** The offsets of `settledMs` and `nextNominalMs`. If absent, the schedule forgets its own. */

@@ -130,6 +130,8 @@ export const limits = {
   openGroupsTrackedMax: 100,
   /** How long a task waits for others, unless its policy says otherwise. */
   waitTimeoutMsDefault: 30 * 24 * 60 * 60 * 1_000,
+  /** The retention that the API gives a task if nobody has set one. It spares dead letters. */
+  retentionMsDefault: 7 * 24 * 60 * 60 * 1_000,
   /** How long the removal of an expired record is postponed if a related task still needs it. */
   retentionRenewalMs: 24 * 60 * 60 * 1_000,
   /**

@@ -209,7 +209,8 @@ export function changeTask(
   emitChanged(state, task, before)
   measureChanged(state, task, before)
   state.transitions?.push({ was: copy, task: { ...task } })
-  if (tasks.hasEnded(task)) state.ended.push(task)
+  // The cancel of a dead letter, and its undo, turn one end into another (DEAD-2).
+  if (tasks.hasEnded(task) && !taskStates[wasState].isTerminal) state.ended.push(task)
   if (timer !== was) {
     state.order.remove(was)
     setTimer(state, task, timer)
@@ -309,10 +310,22 @@ export function amendCancelMark(
 
 /** Changes only what the task knows about its copies, so it emits no event and keeps the etag. */
 export function amendLineage(state: State, task: TaskRecord, lineage: Lineage): void {
-  state.tasks.beforeChange(task)
+  const was = state.tasks.beforeChange(task)
   addExtra(task, { lineage })
-  state.tasks.afterChange(task)
+  const timer = state.tasks.afterChange(task)
   mixTask(state, task)
+  // A dead letter that has been settled no longer stays for ever.
+  if (timer !== was) setTimer(state, task, timer)
+}
+
+/** Changes only whether a dead letter stays (DEAD-1), so it emits no event and keeps the etag. */
+export function amendKept(state: State, task: TaskRecord, isKept: boolean): void {
+  const was = state.tasks.beforeChange(task)
+  if (isKept) addExtra(task, { isKept })
+  else removeExtra(task, 'isKept')
+  const timer = state.tasks.afterChange(task)
+  mixTask(state, task)
+  if (timer !== was) setTimer(state, task, timer)
 }
 
 /**
@@ -421,7 +434,7 @@ export function addExtra(task: TaskRecord, more: Partial<TaskExtra>): void {
 /** Removes one of the task's rarely used fields. Call it inside `changeTask`. */
 export function removeExtra(
   task: TaskRecord,
-  name: 'cancelMark' | 'snoozeKind' | 'steps' | 'earlySignals',
+  name: 'cancelMark' | 'isKept' | 'snoozeKind' | 'steps' | 'earlySignals',
 ): void {
   if (task.extra?.[name] === undefined) return
   const { [name]: _, ...extra } = task.extra

@@ -18,6 +18,8 @@ import {
   type Lease,
   occurrenceKey,
   type OccurrenceOutcome,
+  hasDefaultRetention,
+  neverMs,
   retainedUntilMs,
   type SkipReason,
   splitKey,
@@ -69,6 +71,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
   const last = task.attempts.at(-1)
   const first = task.attempts[0]
   const success = task.state === 'COMPLETED' ? findDecidingAttempt(task) : undefined
+  const expiresMs = task.endedAtMs > 0 ? retainedUntilMs(task) : neverMs
   const showsHeaders = view.full && view.isForReceiver !== true
   return {
     ...spec,
@@ -86,7 +89,8 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     attemptTimeout: toDuration(definition.attemptTimeoutMs),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${definition.guarantee}`,
     dedupe: dedupeToWire(task),
-    retention: toDuration(definition.retentionMs),
+    // A client that copies this task must not turn our default into a limit for dead letters.
+    retention: hasDefaultRetention(definition) ? null : toDuration(definition.retentionMs),
     callbacks: spec.callbacks.map((callback) => ({
       ...callback,
       target: targetToWire(callback.target, showsHeaders),
@@ -111,7 +115,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     firstMissedTime: toTimestamp((origin?.run ?? origin?.missed)?.firstMissedMs ?? 0),
     deadLetterReason: deadLetterReasons[task.endReason] ?? 'DEAD_LETTER_REASON_UNSPECIFIED',
     result: success ? resultToWire(success, view.full) : null,
-    expireTime: task.endedAtMs > 0 ? toTimestamp(retainedUntilMs(task)) : null,
+    expireTime: expiresMs < neverMs ? toTimestamp(expiresMs) : null,
     shard: view.shard,
     snoozeCount: extra?.snoozeCount ?? 0,
     redriveCount: extra?.redriveCount ?? 0,

@@ -39,7 +39,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | start deadline | {startDeadlineMsMin} to {startDeadlineMsMax} | |
 | dedupe window | {dedupeWindowMsMin} to {dedupeWindowMsMax} | until the task ends |
 | fairness weight | 1 to {fairnessWeightMax} | 1 |
-| retention after its end | {retentionMsMin} to {retentionMsMax} | {retentionMsDefault} |
+| retention after its end | {retentionMsMin} to {retentionMsMax} | {retentionMsDefault}, but a dead letter stays |
 | attempts on record | the first, and the last {machine/limits#attemptsKeptMax} | |
 
 ## Groups and digests
@@ -155,7 +155,7 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | rate limit | {dispatchesPerSecondMax} per second | none |
 | priority aging | {priorityAgingMsMin} to {priorityAgingMsMax} | {priorityAgingMsDefault} |
 | overdue after | {overdueAfterMsMin} to {overdueAfterMsMax} | |
-| dead letters | {deadLetterCountMax} | {deadLetterCountDefault} |
+| dead letters | {deadLetterCountMax} | none, or {deadLetterCountDefault} with stop-dispatch |
 | retention by count | {keptCountMax} | |
 | redrives per second | | {redrivePerSecondDefault} |
 | failure groups | {shard/query/failure-groups#failureGroupsMax} | |

@@ -369,7 +369,8 @@ export interface TaskChanges extends TargetInput {
   readonly jitter?: JitterInput
   /**
    * How long the task is kept after it has finished, from 1 minute to 366 days. The default is the
-   * queue's retention. The minimum ensures that a request which is retried after a lost response
+   * queue's retention. If nobody has set one, it is unset: a FAILED task then stays, and any other
+   * is kept for 7 days. The minimum ensures that a request which is retried after a lost response
    * still finds the task.
    */
   readonly retentionMs?: number
@@ -622,14 +623,14 @@ export interface CompletionPolicyInput {
  */
 export interface ScheduleRetentionInput {
   /**
-   * How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
-   * days. The range is 0 seconds to 366 days.
+   * How long a task is kept after it has finished. If unset, it is inherited. If nobody has set
+   * one, a FAILED task stays, and any other is kept for 7 days. The range is 0 seconds to 366 days.
    */
   readonly retentionMs?: number
   /**
    * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-   * most 10,000,000. A queue's dead letters do not count if its `deadLetterPolicy` sets `retention`
-   * or `retentionMaxCount`.
+   * most 10,000,000. FAILED tasks are counted apart, against the same number, unless the queue's
+   * `deadLetterPolicy` limits them.
    */
   readonly retentionMaxCount?: number
   /** Overrides `retentionMs` for tasks in particular states. At most one per state. */
@@ -745,14 +746,14 @@ export interface Limit {
  */
 export interface Retention {
   /**
-   * How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
-   * days. The range is 0 seconds to 366 days.
+   * How long a task is kept after it has finished. If unset, it is inherited. If nobody has set
+   * one, a FAILED task stays, and any other is kept for 7 days. The range is 0 seconds to 366 days.
    */
   readonly maxAgeMs?: number
   /**
    * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-   * most 10,000,000. A queue's dead letters do not count if its `deadLetterPolicy` sets `retention`
-   * or `maxCount`.
+   * most 10,000,000. FAILED tasks are counted apart, against the same number, unless the queue's
+   * `deadLetterPolicy` limits them.
    */
   readonly maxCount?: number
   /** Overrides `maxAgeMs` for tasks in particular states. At most one per state. */
@@ -762,11 +763,14 @@ export interface Retention {
 /** How a queue keeps its FAILED tasks. */
 export interface DeadLetterSettings {
   /**
-   * How long dead letters are kept. By default the queue's retention applies. The range is 0
-   * seconds to 366 days.
+   * How long dead letters are kept. If unset, the retention that a user has set for other finished
+   * tasks applies. Without one, they stay. The range is 0 seconds to 366 days.
    */
   readonly retentionMs?: number
-  /** The maximum number of dead letters. The default is 100,000. At most 10,000,000. */
+  /**
+   * The maximum number of dead letters. With STOP_DISPATCH the default is 100,000. At most
+   * 10,000,000.
+   */
   readonly maxCount?: number
   /** What happens when the queue has `maxCount` dead letters. */
   readonly onFull?: DeadLetterOverflow
@@ -2007,7 +2011,8 @@ export interface Task extends Target {
   readonly jitter: JitterInput | undefined
   /**
    * How long the task is kept after it has finished, from 1 minute to 366 days. The default is the
-   * queue's retention. The minimum ensures that a request which is retried after a lost response
+   * queue's retention. If nobody has set one, it is unset: a FAILED task then stays, and any other
+   * is kept for 7 days. The minimum ensures that a request which is retried after a lost response
    * still finds the task.
    */
   readonly retentionMs: number | undefined
@@ -2091,7 +2096,10 @@ export interface Task extends Target {
   readonly blockedBy: readonly BlockReason[]
   /** What the last attempt of a COMPLETED task returned. Only the FULL view includes this. */
   readonly result: TaskResult | undefined
-  /** When the record will be deleted. */
+  /**
+   * When the record will be deleted. It is unset for a dead letter that stays, and for the tasks
+   * that it keeps.
+   */
   readonly expireTime: Date | undefined
   /** The shard that keeps it. */
   readonly shard: number
@@ -2300,7 +2308,7 @@ export interface DeadLetter {
   readonly since: Date | undefined
   /** The last attempts, at most 10, the newest first. Only the FULL view includes this. */
   readonly attempts: readonly Attempt[]
-  /** When it will be deleted. */
+  /** When it will be deleted. It is unset if the dead letter stays. */
   readonly expireTime: Date | undefined
   /**
    * When an attempt reported a success that came too late to complete the task. If this is set, a
@@ -2583,14 +2591,14 @@ export interface CompletionPolicy {
  */
 export interface ScheduleRetention {
   /**
-   * How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
-   * days. The range is 0 seconds to 366 days.
+   * How long a task is kept after it has finished. If unset, it is inherited. If nobody has set
+   * one, a FAILED task stays, and any other is kept for 7 days. The range is 0 seconds to 366 days.
    */
   readonly retentionMs: number | undefined
   /**
    * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-   * most 10,000,000. A queue's dead letters do not count if its `deadLetterPolicy` sets `retention`
-   * or `retentionMaxCount`.
+   * most 10,000,000. FAILED tasks are counted apart, against the same number, unless the queue's
+   * `deadLetterPolicy` limits them.
    */
   readonly retentionMaxCount: number
   /** Overrides `retentionMs` for tasks in particular states. At most one per state. */

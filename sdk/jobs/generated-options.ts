@@ -197,7 +197,8 @@ export interface CallOnlyOptions {
   readonly jitter?: Duration | JobStyle<TaskInput['jitter']> | undefined
   /**
    * How long the task is kept after it has finished, from 1 minute to 366 days. The default is the
-   * queue's retention. The minimum ensures that a request which is retried after a lost response
+   * queue's retention. If nobody has set one, it is unset: a FAILED task then stays, and any other
+   * is kept for 7 days. The minimum ensures that a request which is retried after a lost response
    * still finds the task.
    */
   readonly retention?: Duration | undefined

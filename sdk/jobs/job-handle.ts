@@ -131,15 +131,16 @@ export class JobHandle<Result = unknown> {
   }
 
   /**
-   * Prevents further attempts, and aborts a running attempt. Returns false if the job had already
-   * ended or no longer exists.
+   * Prevents further attempts, and aborts a running attempt. A failed job is cancelled too, so that
+   * no redrive runs it. Returns false if the job had ended in another way or no longer exists.
    */
   async cancel(): Promise<boolean> {
     const client = this.#owner.client()
     try {
       // Check the state first, because the server's response to a repeated cancellation looks the
       // same as to the first.
-      if (endStates.includes(this.#checkJob(await client.getTask(this.id)).state)) return false
+      const { state } = this.#checkJob(await client.getTask(this.id))
+      if (state !== 'FAILED' && endStates.includes(state)) return false
       return (await client.cancelTask(this.id)).task.state === 'CANCELLED'
     } catch (error) {
       if ((error as SchedulerError).code === 'TASK_NOT_FOUND') return false

@@ -75,7 +75,7 @@ export interface JobTasks<Result = unknown, Input = unknown> {
   readonly runNow: BulkChange
   /** Restarts the failed tasks with a fresh set of retries, by default ten per second. */
   readonly retry: (filter?: JobFilter, options?: JobBulkOptions & RepairOptions) => Promise<number>
-  /** Cancels the unfinished tasks, including those that are running. */
+  /** Cancels the unfinished tasks, even running ones, and failed ones if `states` names them. */
   readonly cancel: BulkChange
   /** Deletes the finished tasks, which frees their ids. */
   readonly delete: BulkChange
@@ -204,9 +204,10 @@ async function changeTasks(
   filter: JobFilter = {},
   options: JobBulkOptions & RepairOptions = {},
 ): Promise<number> {
-  const { method, states: affected } = changes[name]
+  const { method, states: usual } = changes[name]
+  const affected: readonly JobState[] = name === 'cancel' ? [...usual, 'failed'] : usual
   const possible = affected.map(toTaskState)
-  const { states = possible, ...rest } = convert(scope, filter)
+  const { states = usual.map(toTaskState), ...rest } = convert(scope, filter)
   // The server would skip such tasks, and the caller would believe that there were none.
   const other = states.find((state) => !possible.includes(state))
   if (other !== undefined) {

@@ -269,7 +269,7 @@ export class Job<
   }
 
   /**
-   * Deletes a schedule if it exists. With `cancelRuns`, its unfinished runs are cancelled too. If
+   * Deletes a schedule if it exists. With `cancelRuns`, its unfinished and failed runs are cancelled too. If
    * it belongs to another declared job, the call fails with SCHEDULE_EXISTS.
    *
    * Resolves with the ids of the runs that are under way, and may still do their work: all

@@ -110,13 +110,13 @@ func (h *JobHandle[Out]) newResultError(why string) error {
 
 var endStates = []TaskState{TaskCompleted, TaskFailed, TaskCancelled, TaskExpired, TaskSkipped}
 
-// Cancel prevents further attempts, and tells a running one to stop. It returns false if the job
-// had ended or is gone.
+// Cancel prevents further attempts, and tells a running one to stop. A failed job is cancelled too,
+// so that no redrive runs it. It returns false if the job had ended in another way or is gone.
 func (h *JobHandle[Out]) Cancel(ctx context.Context) (bool, error) {
 	// The response to a cancellation does not say whether the task was already cancelled, so read
 	// the task first.
 	task, err := h.fetchTask(ctx)
-	if err == nil && slices.Contains(endStates, task.State) {
+	if err == nil && task.State != TaskFailed && slices.Contains(endStates, task.State) {
 		return false, nil
 	}
 	if err == nil {

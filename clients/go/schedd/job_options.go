@@ -84,7 +84,8 @@ type EnqueueOptions struct {
 	// is chosen on creation, and NextAttemptTime includes it.
 	Jitter Jitter
 	// How long the task is kept after it has finished, from 1 minute to 366 days. The default is
-	// the queue's retention. The minimum ensures that a request which is retried after a lost
+	// the queue's retention. If nobody has set one, it is unset: a FAILED task then stays, and any
+	// other is kept for 7 days. The minimum ensures that a request which is retried after a lost
 	// response still finds the task.
 	Retention time.Duration
 	// Up to 8 messages to send about the task's outcome.

@@ -59,7 +59,8 @@ type Task struct {
 	// is chosen on creation, and NextAttemptTime includes it.
 	Jitter Jitter
 	// How long the task is kept after it has finished, from 1 minute to 366 days. The default is
-	// the queue's retention. The minimum ensures that a request which is retried after a lost
+	// the queue's retention. If nobody has set one, it is unset: a FAILED task then stays, and any
+	// other is kept for 7 days. The minimum ensures that a request which is retried after a lost
 	// response still finds the task.
 	Retention time.Duration
 	// Up to 8 messages to send about the task's outcome.
@@ -131,7 +132,8 @@ type Task struct {
 	BlockedBy []BlockReason
 	// What the last attempt of a COMPLETED task returned. Only the FULL view includes this.
 	Result *Result
-	// When the record will be deleted.
+	// When the record will be deleted. It is unset for a dead letter that stays, and for the tasks
+	// that it keeps.
 	ExpireTime time.Time
 	// The shard that keeps it.
 	Shard int
@@ -1283,12 +1285,13 @@ type CompletionPolicy struct {
 // RetentionPolicy says how long finished tasks are retained. When any bound is reached, the
 // oldest are deleted first.
 type RetentionPolicy struct {
-	// How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
-	// days. The range is 0 seconds to 366 days.
+	// How long a task is kept after it has finished. If unset, it is inherited. If nobody has set
+	// one, a FAILED task stays, and any other is kept for 7 days. The range is 0 seconds to 366
+	// days.
 	MaxAge time.Duration
 	// The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-	// most 10,000,000. A queue's dead letters do not count if its `dead_letter_policy` sets
-	// `retention` or MaxCount.
+	// most 10,000,000. FAILED tasks are counted apart, against the same number, unless the queue's
+	// `dead_letter_policy` limits them.
 	MaxCount int64
 	// Overrides MaxAge for tasks in particular states. At most one per state.
 	ByState []StateRetention
@@ -1451,10 +1454,11 @@ type RateLimit struct {
 
 // DeadLetterPolicy says how a queue keeps its FAILED tasks.
 type DeadLetterPolicy struct {
-	// How long dead letters are kept. By default the queue's retention applies. The range is 0
-	// seconds to 366 days.
+	// How long dead letters are kept. If unset, the retention that a user has set for other
+	// finished tasks applies. Without one, they stay. The range is 0 seconds to 366 days.
 	Retention time.Duration
-	// The maximum number of dead letters. The default is 100,000. At most 10,000,000.
+	// The maximum number of dead letters. With STOP_DISPATCH the default is 100,000. At most
+	// 10,000,000.
 	MaxCount int64
 	// What happens when the queue has MaxCount dead letters.
 	OnFull DeadLetterOverflow
@@ -1555,7 +1559,7 @@ type DeadLetter struct {
 	Time time.Time `api:"deadLetterTime"`
 	// The last attempts, at most 10, the newest first. Only the FULL view includes this.
 	Attempts []Attempt
-	// When it will be deleted.
+	// When it will be deleted. It is unset if the dead letter stays.
 	ExpireTime time.Time
 	// When an attempt reported a success that came too late to complete the task. If this is set, a
 	// redrive would repeat work that is done, so a bulk redrive leaves the task out.

@@ -94,8 +94,8 @@ func (t Tasks) RunNow(ctx context.Context, id string, options ...Option) (*Task,
 	return t.postAction(ctx, id, ":run", nil, options)
 }
 
-// Cancel prevents further attempts, and tells a running one to stop. A task that has ended stays
-// as it is. It takes [WithReason] and [WithEtag].
+// Cancel prevents further attempts, and tells a running one to stop. A dead letter is cancelled
+// too, and any other task that has ended stays as it is. It takes [WithReason] and [WithEtag].
 func (t Tasks) Cancel(ctx context.Context, id string, options ...Option) (*Task, error) {
 	return t.postAction(ctx, id, ":cancel", nil, options)
 }

@@ -1,7 +1,7 @@
 // DeleteQueue: deletes an empty queue at once. With `force`, it marks the queue DRAINING and starts
 // an operation that cancels its tasks first (queue-steps.ts).
-//   RESOURCE-4. A queue is deleted only when it has no unfinished task and no schedule names it.
-//       A task that was accepted at the same moment still runs.
+//   RESOURCE-4. A queue is deleted only when it has no unfinished task and no dead letter, and no
+//       schedule names it. A task that was accepted at the same moment still runs.
 
 import { buildKeyRemovals } from '#engine/catalog/key-record'
 import { buildDrainChange } from '#engine/catalog/queue-record'
@@ -11,6 +11,7 @@ import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import { lifeOf, type QualifiedName, type ScheduleRecord } from '#machine'
 import { findActiveOperation, findOperationByRequestId } from '../operations/operation-service.ts'
+import { formatCount } from '../problems/problem.ts'
 import type {
   CallContext,
   ResourceContext,
@@ -27,7 +28,7 @@ import { busyError } from '../service/errors.ts'
 import { liveCount, readQueueNumbers } from './queue-stats-reader.ts'
 
 const kind = 'OPERATION_KIND_DELETE_QUEUE'
-const liveStates = ['PENDING', 'READY', 'RETRYING', 'CLAIMED', 'RUNNING']
+const cancelledStates = ['PENDING', 'READY', 'RETRYING', 'CLAIMED', 'RUNNING', 'FAILED']
 
 export async function deleteQueue(
   context: ServiceContext,
@@ -53,10 +54,16 @@ export async function deleteQueue(
       throw busyError('queue', key, `${problem}; change or delete them first`)
     }
     if (request.force) return await startDeletion(context, name, requestId, call)
-    const live = liveCount(await readQueueNumbers(context, name, call))
+    const numbers = await readQueueNumbers(context, name, call)
+    const [live, dead] = [liveCount(numbers), numbers.byState.FAILED]
     if (live > 0) {
       const problem = `queue ${key} holds ${live} tasks that have not ended`
       throw busyError('queue', key, `${problem}; cancel them first, or delete it with force`)
+    }
+    if (dead > 0) {
+      const problem = `queue ${key} holds ${formatCount(dead, 'dead letter')}`
+      const remedy = 'redrive, cancel or purge its dead letters first, or delete it with force'
+      throw busyError('queue', key, `${problem}; ${remedy}`)
     }
   }
   // Remove the settings of the queue's concurrency keys first, so that a later queue with the same
@@ -82,7 +89,7 @@ async function startDeletion(
   const active = findActiveDeletion(context, name)
   if (active !== undefined) return { operation: active }
   const { namespace, id, key } = name
-  const details = { filter: { queues: [id], states: liveStates }, queue: id }
+  const details = { filter: { queues: [id], states: cancelledStates }, queue: id }
   const what = `cancels the tasks of queue ${key} and deletes it`
   const alongside = (): ResourceChange[] => {
     const found = context.view.queue(namespace, id)

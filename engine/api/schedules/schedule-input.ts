@@ -110,7 +110,7 @@ export async function checkSchedule(
   checkReferences(context, references, { violations: v, path: templatePath })
   const { jitter: inherited, ...task } = inherit(context, namespace, own)
   const template = parseTaskDefinition(task, { ...input, path: templatePath })
-  const callbacks = parseScheduleCallbacks(message, input)
+  const callbacks = parseScheduleCallbacks(message, task, input)
   const jitter = message.jitter ?? inherited
   checkDuration({ v, field: `${path}jitter.max` }, jitter?.max, jitterRange)
   const unchangedDays = before && retainedLocalDays(decodeSchedule(before.spec), given.spec)
@@ -263,10 +263,12 @@ function templateToTask({ taskTemplate, labels, retention }: ScheduleMessage): W
 
 function parseScheduleCallbacks(
   message: ScheduleMessage,
+  { retention = null, inheritedRetentions = [] }: WireTask,
   context: InputContext,
 ): ScheduleCallback[] {
   const { callbacks, taskTemplate, labels } = message
-  const owner = { callbacks, labels, queue: taskTemplate?.queue ?? '' }
+  const queue = taskTemplate?.queue ?? ''
+  const owner = { callbacks, labels, queue, retention, inheritedRetentions }
   return parseCallbacks(owner, context, scheduleEvents).map((callback, position) => {
     const failures = callbacks[position]?.consecutiveFailures ?? 0
     const field = `${path}callbacks[${position}].consecutive_failures`

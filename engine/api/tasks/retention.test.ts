@@ -4,6 +4,8 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { resolveRetentions } from '#engine/catalog/retention'
+import { limits } from '#machine'
+import { apiLimits } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 const url = 'https://example.com/hook'
@@ -70,6 +72,10 @@ test('each end is kept as long as its queue says, and then it is gone', async (t
   assert.deepEqual(await left(), [])
 })
 
+test("DEAD-1: the machine knows the API's default retention", () => {
+  assert.equal(limits.retentionMsDefault, apiLimits.retentionMsDefault)
+})
+
 test('an update keeps what was inherited; a restart and a redrive, too', async (t) => {
   const byState = [{ state: 'TASK_STATE_FAILED', maxAge: days(5) }]
   const fixture = await fixtureWith(t, { retention: { byState } })
@@ -134,4 +140,30 @@ test('what can not be is refused by its field', async (t) => {
       return true
     },
   )
+})
+
+test("an older schedule's failed runs stay, unless its seven days were a user's choice", async (t) => {
+  const fixture = await fixtureWith(t, { retention: { maxAge: days(7) } })
+  const { level } = fixture
+  fixture.level = 16
+  const schedules = {
+    unset: {},
+    own: { retention: { maxAge: days(7) } },
+    inherited: { taskTemplate: { queue: 'mail', target: { webhook: { url } } } },
+  }
+  for (const [scheduleId, more] of Object.entries(schedules)) {
+    const taskTemplate = { target: { webhook: { url } } }
+    const schedule = { scheduleId, spec: { cron: ['* * * * *'] }, taskTemplate, ...more }
+    await fixture.ask('ScheduleService/CreateSchedule', { schedule })
+    const stored = fixture.shard.replica.machine.readSchedule(`default/${scheduleId}`)
+    assert.equal(stored?.template.extra?.isRetentionSet, undefined)
+  }
+  fixture.level = level
+  await fixture.apply({ type: 'RaiseLevel', level })
+  await fixture.pass(60_000)
+  const minute = new Date(Math.floor(fixture.nowMs / 60_000) * 60_000)
+  const idOf = (scheduleId: string) => `${scheduleId}@${minute.toISOString().replace(/[-:]/g, '')}`
+  for (const id of Object.keys(schedules)) await fixture.run(idOf(id), 'FAILED_PERMANENT')
+  assert.equal((await get(fixture, idOf('unset'))).expireTime, null)
+  for (const id of ['own', 'inherited']) assert.equal(await keptDays(fixture, idOf(id)), 7, id)
 })

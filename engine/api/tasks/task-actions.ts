@@ -25,7 +25,7 @@ import { redriveById } from './redrive-call.ts'
 import { familyPrefix } from './groups/child-id.ts'
 import { waitersFirst } from './groups/family-order.ts'
 import {
-  buildCancelCommand,
+  buildNamedCancelCommand,
   requireAccepted,
   buildChangeReply,
   failedItem,
@@ -98,10 +98,10 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
   async CancelTask(context, request, call) {
     const { v, base, submit } = beginAction(context, 'cancel', request, call)
     checkText({ v, field: 'reason' }, request.reason, apiLimits.reasonCharsMax)
-    const written = await submit(buildCancelCommand(base.key, base, request.reason))
+    const written = await submit(buildNamedCancelCommand(base.key, base, request.reason))
     const { outcome, task } = written
     if (task === undefined || !isRefused(outcome, 'TASK_ENDED')) return buildChangeReply(written)
-    // Cancelling a task that has ended succeeds, and returns it unchanged.
+    // Cancelling a task that has ended in another way succeeds, and returns it unchanged.
     return { task: foundToWire({ ...written, task }, false), inFlightAttempt: null }
   },
 
@@ -117,7 +117,7 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
     const commandFor = ({ id, key, position }: Name): Command => {
       const ownId = requestId === '' ? '' : `${requestId} ${position}`
       const requestHash = computeRequestHash(context, 'cancel', ownId, hashContent(id, reason))
-      return buildCancelCommand(key, { expectedVersion: 0, requestHash }, reason)
+      return buildNamedCancelCommand(key, { expectedVersion: 0, requestHash }, reason)
     }
     const cancel = async (shard: Name['shard'], names: readonly Name[]): Promise<void> => {
       const keys = names.map(({ key }) => key)

@@ -114,6 +114,7 @@ export class ScheduleFixture {
       clock,
       cache: new ScheduleCache({ calendars, random }),
       pauses: new ActivePauses({ table: () => store.table }, clock),
+      queues: view,
       lacksOutcomes: () => shard.replica.machine.level < rulesSince.schedulesRememberOccurrences,
       warn: (message) => this.warnings.push(message),
     })

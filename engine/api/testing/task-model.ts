@@ -96,7 +96,7 @@ export class TaskModel {
   cancel(id: string): Refusal {
     const task = this.tasks.get(id)
     if (task === undefined) return 'TASK_NOT_FOUND'
-    if (hasEnded(task)) return undefined
+    if (hasEnded(task) && task.phase !== 'FAILED') return undefined
     task.cutOff = task.phase === 'running'
     this.end(task, 'CANCELLED')
     return undefined

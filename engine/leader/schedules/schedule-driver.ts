@@ -13,6 +13,7 @@ import { lifeOf, type ScheduleRecord } from '#machine'
 import { preparedStepsOf } from './prepared-steps.ts'
 import { type PlannedStep, planStep, type StepBounds, stepLimits } from './occurrence-plan.ts'
 import type { ScheduleCache } from './schedule-times.ts'
+import { hasUnmarkedRetention, type RetentionView } from './stored-retention.ts'
 
 export const scheduleDriverLimits = {
   /** The maximum number of schedules that one log entry advances. */
@@ -43,6 +44,7 @@ export interface ScheduleDriverOptions {
   readonly cache: ScheduleCache
   /** The pauses in force. Without them, nothing counts as paused. */
   readonly pauses?: Pick<ActivePauses, 'pausedScopeOf' | 'isPausedOnPurpose'>
+  readonly queues?: RetentionView | undefined
   /** See `StepBounds.lacksOutcomes`. */
   readonly lacksOutcomes?: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -89,7 +91,9 @@ export class ScheduleDriver {
       if (planned === undefined) continue
       const held = this.isHeld(schedule) ? { ...planned.step, isHeld: true } : planned.step
       const areRunsPaused = this.options.pauses?.isPausedOnPurpose(schedule.key, schedule.template)
-      const step = areRunsPaused ? { ...held, areRunsPaused } : held
+      const paused = areRunsPaused ? { ...held, areRunsPaused } : held
+      const isRetentionSet = hasUnmarkedRetention(schedule, this.options.queues)
+      const step = isRetentionSet ? { ...paused, isRetentionSet } : paused
       schedules.push(schedule)
       commands.push(commandToFields({ type: 'StepSchedule', key: schedule.key, step }))
       bytes += stepBytes + step.items.length * itemBytes

@@ -38,6 +38,7 @@ import {
   recordLateSuccess,
   type State,
 } from '../state.ts'
+import { decideIfKept } from '../tasks/dead-letters.ts'
 import { markOthers } from '../tasks/lineage.ts'
 import type { AttemptOutcome } from '../records/states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
@@ -203,6 +204,7 @@ function completeLate(state: State, result: AttemptResult): void {
   const counts = isCompletedBy(state, task, attempt)
   if (!counts || (lease === undefined && cancelIfAncestorCancelled(state, task))) {
     recordLateSuccess(state, task, attempt)
+    decideIfKept(state, task)
     if (isKnownDone(task)) markOthers(state, task, 'settledBy')
     return
   }

@@ -76,7 +76,10 @@ export function emitChanged(
   const newest = task.attempts.at(-1)
   const last = newest?.token === was.attempts.at(-1)?.token ? undefined : newest
   if (last?.outcome === 'LEASE_EXPIRED') emit(sink, task, 'LEASE_LOST')
-  if (was.state === state) emit(sink, task, 'TASK_UPDATED')
+  // The undo of a dead letter's cancel is not another failure.
+  const isRestored = was.state === 'CANCELLED' && state === 'FAILED'
+  if (was.state === state || isRestored) emit(sink, task, 'TASK_UPDATED')
+  else if (state === 'CANCELLED') emit(sink, task, 'TASK_CANCELLED')
   else if (was.state === 'FAILED' || was.state === 'CANCELLED') emit(sink, task, 'TASK_REDRIVEN')
   else emit(sink, task, byState[state])
   if (disablesTarget(last)) emit(sink, task, 'TARGET_DISABLED')

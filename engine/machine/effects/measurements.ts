@@ -68,7 +68,8 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
   if (was.lease !== undefined && !taskStates[state].isLeased) {
     measurements.push(measureAttemptEnd(task, was, was.lease))
   }
-  if (taskStates[state].isTerminal) {
+  // The end of a dead letter was counted when it failed (DEAD-2).
+  if (taskStates[state].isTerminal && !taskStates[was.state].isTerminal) {
     // A job that never ran because an earlier one failed must not raise its own failure rate.
     const isBlameless = task.endReason === 'DEPENDENCY_FAILED' && task.attempts.length === 0
     const handler = isBlameless ? undefined : task.definition.extra?.handler

@@ -54,6 +54,15 @@ export function countEnd(state: State, task: TaskRecord): void {
 }
 
 /**
+ * Moves a dead letter that has been cancelled, or whose cancel was undone, to its new column. Both
+ * columns count against the tolerance, so no wait begins or ends.
+ */
+export function countAnew(state: State, task: TaskRecord, from: 'failed' | 'cancelled'): void {
+  const to = toTallyColumn(task.state)
+  forEachWaiter(state, task, (waiter, stage) => recount(state, waiter, stage, { task, from, to }))
+}
+
+/**
  * Undoes the effect of a task's failure when it is redriven. Tasks that tolerated the failure wait
  * for it again. Tasks that failed because of it go back to waiting, and so do their own dependents.
  * `was` is the column in which the task has been counted, which differs if a cancel is undone.

@@ -4,7 +4,7 @@
 //   GROUP-3. No descendant of a cancelled task begins an attempt, even if the sweep has not reached
 //       it yet.
 
-import { readChild } from './ancestors.ts'
+import { ancestorsOf, readChild } from './ancestors.ts'
 import { computeSizeSurcharge } from '../entry-budget.ts'
 import type { Sweep } from '../records/family-records.ts'
 import { setReminder } from '../tasks/idempotency.ts'
@@ -36,6 +36,7 @@ export function sweepChildren(state: State, parent: TaskRecord): void {
       clearCancelMark(state, child)
     }
     if (child === undefined || child.state === 'CANCELLED') continue
+    if (child.state === 'FAILED') cancelDeadChild(state, parent, child)
     // A child that has failed, or was forced to run early, may have unfinished children of its own.
     if (hasEnded(child)) sweepChildren(state, child)
     else cancelNow(state, child, byParent)
@@ -47,6 +48,19 @@ export function sweepChildren(state: State, parent: TaskRecord): void {
   if (next !== '' && parent.lease !== undefined && isRuleActive(state, 'sweepsIgnoreLeases')) {
     setReminder(state, { key: parent.key + timerSuffix, task: parent.key }, rest.dueMs)
   }
+}
+
+/**
+ * Nobody can redrive a dead letter below a cancelled task. If it stayed, it would outlive that
+ * task's record, and the next bulk redrive would then run it after all.
+ */
+function cancelDeadChild(state: State, parent: TaskRecord, child: TaskRecord): void {
+  if (!isRuleActive(state, 'deadLettersStay')) return
+  if (!ancestorsOf(state.tasks, child).some((ancestor) => ancestor.state === 'CANCELLED')) return
+  // The cancel changes the parent's tally at once. Mark our object as dirty first, or the cache may
+  // have dropped it, and the tally would go to a second object of the same record.
+  amendFamily(state, parent, {})
+  cancelNow(state, child, byParent)
 }
 
 /** Continues the sweep, if any, for which an expired reservation was the timer. */

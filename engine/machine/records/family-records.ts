@@ -29,7 +29,7 @@ export interface Family {
   readonly sweep: Sweep | undefined
   /**
    * When to try again to remove a record that its family still needed at the end of its retention.
-   * It is 0 if the removal has never been postponed.
+   * It is 0 if the removal has never been postponed, and `neverMs` if the record is parked.
    */
   readonly keptUntilMs: number
   /**
@@ -47,6 +47,8 @@ export interface Family {
    * nothing, because each step waits for its own child (steps/step-waits.ts).
    */
   readonly called?: Barrier | undefined
+  /** The keys of the predecessors that are parked because this task failed (parked-records.ts). */
+  readonly parkedKeys?: readonly string[] | undefined
 }
 
 export interface OpenGroup {

@@ -72,6 +72,8 @@ export interface DefinitionExtra {
   readonly fairness?: Fairness | undefined
   /** Tasks of the queue with the same key run one after the other. */
   readonly orderingKey?: string | undefined
+  /** True if a user has set a `retentionMs` that happens to equal the default (DEAD-1). */
+  readonly isRetentionSet?: boolean | undefined
 }
 
 export interface Fairness {
@@ -415,6 +417,8 @@ export interface TaskExtra {
   readonly steps?: Steps | undefined
   /** From this time on, edits do not cancel the debounced job while it waits (STEP-10). */
   readonly sparedFromMs?: number | undefined
+  /** True if the task's last failure has no time limit. It matters only while FAILED (DEAD-1). */
+  readonly isKept?: boolean | undefined
   /** The signals for which the job has not begun to wait. The list is never empty. */
   readonly earlySignals?: readonly Signal[] | undefined
 }
@@ -474,6 +478,14 @@ export interface CancelMark {
   readonly nextAttemptAtMs: number
   /** How many records of its descendants and predecessors have been removed since the cancel. */
   readonly removedCount: number
+  /** How the task had ended, if it was a dead letter. */
+  readonly failure?: Failure | undefined
+}
+
+export interface Failure {
+  readonly endedAtMs: number
+  readonly endReason: EndReason
+  readonly endNote: string
 }
 
 export interface Collected {

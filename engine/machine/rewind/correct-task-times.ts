@@ -6,6 +6,7 @@
 import type { CorrectTaskTimes, Outcome } from '../command.ts'
 import { editBarrier } from '../groups/barriers.ts'
 import { sweepChildren } from '../groups/cancel-descendants.ts'
+import { isParked } from '../groups/parked-records.ts'
 import { limits } from '../limits.ts'
 import { barrierOf, isBlocked, stageOf } from '../records/family-records.ts'
 import type { TaskRecord } from '../records/records.ts'
@@ -63,7 +64,7 @@ function correctDedupeWindow(state: State, task: TaskRecord): boolean {
 function correctFamilyTimers(state: State, task: TaskRecord): boolean {
   const { sweep, keptUntilMs = 0 } = task.extra?.family ?? {}
   const renewedMs = presentMs(state) + limits.retentionRenewalMs
-  const isKeptTooLong = isInFuture(keptUntilMs, renewedMs)
+  const isKeptTooLong = !isParked(task) && isInFuture(keptUntilMs, renewedMs)
   const isSweepLate = isInFuture(sweep?.dueMs ?? 0, presentMs(state))
   if (isKeptTooLong) amendFamily(state, task, { keptUntilMs: renewedMs })
   if (isSweepLate) sweepChildren(state, task)

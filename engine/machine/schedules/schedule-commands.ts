@@ -82,7 +82,7 @@ import {
   refuseIfVersionDiffers,
   refuseIfStepsConflict,
 } from '../tasks/write-preconditions.ts'
-import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
+import { hasEnded, isWaiting, withRetention } from '../tasks/task-rules.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
 
 const notFound: Outcome = { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
@@ -113,6 +113,11 @@ function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
 function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): void {
   let lastNominalMs = schedule.lastNominalMs
   if (step.isHeld === true) updateScheduleLife(state, schedule, { heldUntilMs: step.settledMs })
+  if (step.isRetentionSet === true && isRuleActive(state, 'deadLettersStay')) {
+    changeSchedule(state, schedule, (s) => {
+      s.template = withRetention(s.template, s.template.retentionMs)
+    })
+  }
   if (step.pinnedDays) updateScheduleLife(state, schedule, { pinnedDays: step.pinnedDays })
   // Under new zone rules, the instant of a started 23:00 can be that of the following midnight,
   // which would then be dropped as a repetition (SCHEDULE-21).

@@ -12,8 +12,10 @@ import {
   rememberRequest,
   withRequest,
 } from './idempotency.ts'
+import { listLineage } from './lineage.ts'
 import { isRuleActive } from '../level.ts'
 import type { EndReason, TaskRecord } from '../records/records.ts'
+import { countAnew } from '../groups/barriers.ts'
 import { unlinkChild } from '../groups/siblings.ts'
 import {
   addExtra,
@@ -28,6 +30,7 @@ import { hasEnded } from './task-rules.ts'
 import { buildCancelMark, clearCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
 import {
   checkWritePreconditions,
+  findPreviousOutcome,
   notFound,
   refuseIfStillNeeded,
   refuseIfVersionDiffers,
@@ -46,6 +49,8 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
       findCancelledAttempt(task),
     )
   }
+  if (task.state === 'FAILED' && command.endsDeadLetter && isRuleActive(state, 'deadLettersStay'))
+    return cancelFailedWork(state, task, command)
   if (hasEnded(task) && refuseIfVersionDiffers(task, command.expectedVersion) === undefined) {
     cancelDescendants(state, task)
   }
@@ -60,6 +65,25 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
 }
 
 /**
+ * Cancels a dead letter, and the others of its lineage. They all stand for the same work, so the
+ * next bulk redrive would otherwise run a failed copy in place of the cancelled original. A bulk
+ * operation changes only what its filter and its dry run have selected.
+ */
+function cancelFailedWork(state: State, task: TaskRecord, command: CancelTask): Outcome {
+  const { requestHash: hash, reason = '', operation } = command
+  const refused =
+    findPreviousOutcome(task, hash) ?? refuseIfVersionDiffers(task, command.expectedVersion)
+  if (refused !== undefined) return refused
+  const lineage = operation === undefined ? listLineage(state.tasks, task) : []
+  const others = lineage.filter((other) => other.state === 'FAILED')
+  for (const one of [task, ...others]) {
+    cancelNow(state, one, { hash: one === task ? hash : 0, reason, operation })
+    cancelDescendants(state, one)
+  }
+  return ok(task.version)
+}
+
+/**
  * Starts to cancel the descendants of a task that has already ended. The task keeps its final
  * state, but its descendants may be unfinished, for example after WAIT_TIMEOUT (GROUP-3).
  */
@@ -70,7 +94,8 @@ function cancelDescendants(state: State, task: TaskRecord): void {
 }
 
 /**
- * Cancels the task. Returns the number of the attempt that was in flight, or 0 if there was none.
+ * Cancels an unfinished task or a dead letter. Returns the number of the attempt that was in
+ * flight, or 0 if there was none.
  */
 export function cancelNow(
   state: State,
@@ -84,6 +109,7 @@ export function cancelNow(
 ): number {
   const { lease } = task
   const attempt = lease?.attempt ?? 0
+  const wasDeadLetter = task.state === 'FAILED'
   const isKept = lease?.worker !== undefined && isRuleActive(state, 'leasesOutlastCancels')
   const isByParent = by.end === 'PARENT_CANCELLED'
   const mark = buildCancelMark(
@@ -95,11 +121,12 @@ export function cancelNow(
       appendAttempt(state, t, buildUnreportedAttempt(state, lease, 'CANCELLED'))
       if (!isKept) t.lease = undefined
     }
-    if (by.reason !== '') addExtra(t, { endNote: by.reason })
+    if (by.reason !== '' || wasDeadLetter) addExtra(t, { endNote: by.reason })
     t.requests = withRequest(t.requests, { hash: by.hash, version: t.version + 1, attempt })
     markEnded(state, t, by.end ?? 'CANCELLED_BY_CLIENT')
     setCancelMark(t, mark)
   })
+  if (wasDeadLetter) countAnew(state, task, 'failed')
   if (lease !== undefined) {
     const { sessionId, token } = lease
     state.revoked.push({ task: task.number, sessionId, token })

@@ -1,5 +1,6 @@
 // Removes the record of an ended task, whether for its retention, a deletion or a replacement.
 
+import { wakeRelatives } from '../groups/parked-records.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { rememberRemovedRun } from '../schedules/remembered-outcomes.ts'
 import { discardTask, type State } from '../state.ts'
@@ -8,4 +9,5 @@ import { discardTask, type State } from '../state.ts'
 export function removeTask(state: State, task: TaskRecord): void {
   discardTask(state, task)
   rememberRemovedRun(state, task)
+  wakeRelatives(state, task)
 }

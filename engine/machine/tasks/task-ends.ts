@@ -6,6 +6,7 @@
 
 import { countEnd } from '../groups/barriers.ts'
 import { notifyEnd } from './callbacks.ts'
+import { decideIfKept } from './dead-letters.ts'
 import { isLostToPause } from '../schedules/paused-runs.ts'
 import { reportEndToLineage } from './lineage.ts'
 import { releaseReservation } from './idempotency.ts'
@@ -25,6 +26,7 @@ export function processEndedTasks(state: State): void {
   if (ended.length === 0) return
   // The task's record may already be removed.
   for (const task of ended) {
+    decideIfKept(state, task)
     if (task.extra !== undefined) releaseReservation(state, task)
     if (!isLostToPause(state, task)) notifyEnd(state, task)
     if (task.extra?.lineage !== undefined) reportEndToLineage(state, task)

@@ -2,9 +2,10 @@
 // A timer (`DueRow`) says when the record next needs attention, and for what.
 //   TASK-1. A task has one terminal result, which never changes. The exceptions are the redrive of
 //       a FAILED task, which is counted (`redriveCount`), and the undo of a bulk cancel. Both
-//       continue with higher attempt numbers and tokens.
+//       continue with higher attempt numbers and tokens. A FAILED task can also be cancelled.
 //   TASK-2. A record has exactly one timer, a pure function of the record.
 
+import { limits } from '../limits.ts'
 import { measureEarlySignals } from '../records/early-signals.ts'
 import { awaitsSlot, type Barrier, barrierOf, isBlocked } from '../records/family-records.ts'
 import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from '../records/rows.ts'
@@ -47,7 +48,7 @@ const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
   CLAIMED: ['PENDING', 'CLAIMED', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   RUNNING: ['PENDING', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   COMPLETED: [],
-  FAILED: ['PENDING'],
+  FAILED: ['PENDING', 'CANCELLED'],
   CANCELLED: [],
   EXPIRED: [],
   SKIPPED: [],
@@ -86,6 +87,7 @@ export function isLegalTransition(from: TaskState, to: TaskState): boolean {
 /** Returns whether the transition is the undo of a bulk cancel, which needs a mark (UNDO-1). */
 export function isUncancel({ state, extra }: TaskRecord, to: TaskState): boolean {
   const isMarked = state === 'CANCELLED' && extra?.cancelMark !== undefined
+  if (extra?.cancelMark?.failure !== undefined) return isMarked && to === 'FAILED'
   return isMarked && (to === 'PENDING' || to === 'RETRYING')
 }
 
@@ -204,7 +206,8 @@ function timerKind(task: TaskRecord): TimerKind {
 }
 
 /**
- * The due time of a wait without a deadline, in the year 6429. Every task needs a timer (TASK-2).
+ * The due time of a wait without a deadline, or of a record that stays. It lies in the year 6429.
+ * Every task needs a timer (TASK-2), but this one never leaves the disk.
  */
 export const neverMs = 2 ** 47
 
@@ -221,7 +224,27 @@ export function timerDueMs(task: TaskRecord): number {
 
 /** Returns when an ended task is removed, unless a related task still needs its record then. */
 export function retainedUntilMs(task: TaskRecord): number {
+  if (isKeptDeadLetter(task)) return neverMs
   return Math.max(task.endedAtMs + retentionMsOf(task), task.extra?.family?.keptUntilMs ?? 0)
+}
+
+/** Returns whether the task is a dead letter that stays until somebody deals with it (DEAD-1). */
+export function isKeptDeadLetter({ state, extra }: TaskRecord): boolean {
+  return state === 'FAILED' && extra?.isKept === true && extra.lineage?.settledBy === undefined
+}
+
+/** Returns whether `retentionMs` is our default, and not the choice of a user. */
+export function hasDefaultRetention({ retentionMs, extra }: TaskDefinition): boolean {
+  return retentionMs === limits.retentionMsDefault && extra?.isRetentionSet !== true
+}
+
+/** Returns the definition with a user's retention, or with the default if that is undefined. */
+export function withRetention(definition: TaskDefinition, ms: number | undefined): TaskDefinition {
+  const changed = { ...definition, retentionMs: ms ?? limits.retentionMsDefault }
+  const { isRetentionSet: wasSet, ...extra } = definition.extra ?? plainDefinition
+  if (ms === limits.retentionMsDefault)
+    return { ...changed, extra: { ...extra, isRetentionSet: true } }
+  return wasSet === true ? { ...changed, extra } : changed
 }
 
 /** How long the task stays readable in its terminal state. */

@@ -124,7 +124,10 @@ function randomWrite(prng: Prng, leader: Machine): Command {
     return { type: 'UpdateTask', key, expectedVersion, definition, requestHash }
   }
   if (kind > 5) return randomChange(prng, leader, { key, expectedVersion, request })
-  return { type: 'CancelTask', key, expectedVersion, requestHash: request === 0 ? 0 : 20 + request }
+  const cancel = { type: 'CancelTask', key, expectedVersion } as const
+  // Like the API, only a cancel by id has a hash, and ends a dead letter.
+  if (request === 0) return { ...cancel, requestHash: 0 }
+  return { ...cancel, requestHash: 20 + request, endsDeadLetter: true }
 }
 
 /** Turns a creation into the copy of a finished task, if there is one. */

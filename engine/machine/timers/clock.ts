@@ -18,12 +18,13 @@ import { mix } from '../state-hash.ts'
 import { processEndedFamilyTasks } from '../tasks/task-ends.ts'
 import { linksChildrenToCopy } from '../tasks/copies.ts'
 import { removeReservation } from '../tasks/idempotency.ts'
-import { limits } from '../limits.ts'
+import { keepForChildren, keepForRelative } from '../groups/parked-records.ts'
+import type { TaskRecord } from '../records/records.ts'
 import { closeLostPeriod } from '../tasks/lost-period.ts'
 import type { DueRow } from '../machine.ts'
 import { expireSessions, extendLiveSessions } from '../attempts/sessions.ts'
 import { unlinkChild } from '../groups/siblings.ts'
-import { amendFamily, ok, type State, type StateView } from '../state.ts'
+import { ok, type State, type StateView } from '../state.ts'
 import { resumeSweep, sweepChildren } from '../groups/cancel-descendants.ts'
 import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule } from '../tasks/task-rules.ts'
 import { removeTask } from '../tasks/remove-task.ts'
@@ -73,12 +74,18 @@ function handleExpiredTimer(state: State, row: DueRow, spared?: SparedLeases): b
   if (task === undefined || !isTimerOf(task, row)) return false
   if (row.kind === 'WAIT') timeOutWait(state, task)
   else if (row.kind === 'SWEEP') sweepChildren(state, task)
-  else if (!findRemovalBlocker(state.tasks, task) && !linksChildrenToCopy(state.tasks, task)) {
-    unlinkChild(state, task)
-    removeTask(state, task)
-  } else amendFamily(state, task, { keptUntilMs: state.clockMs + limits.retentionRenewalMs })
+  else removeOrKeep(state, task)
   state.expiriesLeft -= computeSizeSurcharge(state, task)
   return true
+}
+
+/** Removes a record whose retention has ended, unless its family still needs it. */
+function removeOrKeep(state: State, task: TaskRecord): void {
+  const blocker = findRemovalBlocker(state.tasks, task)
+  if (blocker !== undefined) return keepForRelative(state, task, blocker)
+  if (linksChildrenToCopy(state.tasks, task)) return keepForChildren(state, task)
+  unlinkChild(state, task)
+  removeTask(state, task)
 }
 
 function isStaleLease(state: StateView, row: DueRow): boolean {

@@ -11,11 +11,13 @@ import { amendCancelMark, type State } from '../state.ts'
 
 /** Builds the mark for a task that is about to be cancelled, unless it must stay cancelled. */
 export function buildCancelMark(task: TaskRecord, operation?: string): CancelMark | undefined {
-  const { state, nextAttemptAtMs, extra } = task
+  const { state, nextAttemptAtMs, endedAtMs, endReason, extra } = task
   if (operation === undefined || extra?.isReplaced === true) return undefined
   // An operation can cancel the callbacks that report its own cancels. An undo makes them untrue.
   if (extra?.cause?.task.extra?.cancelMark?.operation === operation) return undefined
-  return { operation, state, nextAttemptAtMs, removedCount: 0 }
+  const mark = { operation, state, nextAttemptAtMs, removedCount: 0 }
+  if (state !== 'FAILED') return mark
+  return { ...mark, failure: { endedAtMs, endReason, endNote: extra?.endNote ?? '' } }
 }
 
 /** Returns the operation, if any, that has cancelled the nearest cancelled ancestor. */

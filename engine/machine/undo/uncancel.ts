@@ -1,5 +1,6 @@
 // Takes back the cancel of a task that a bulk operation has marked (cancel-marks.ts). The task
-// waits again with its attempts, its due time and its place in its ordering key.
+// waits again with its attempts, its due time and its place in its ordering key. A dead letter
+// becomes a dead letter again, and does not run.
 //   UNDO-2. A task that waits for others keeps its mark until FinishUncancel, and its wait does not
 //       end before that. A large group comes back over many log entries. Its parent would otherwise
 //       run, or fail, as soon as the first children had finished. A waiter that was not cancelled
@@ -7,9 +8,9 @@
 
 import type { FinishUncancel, Outcome, UncancelTask } from '../command.ts'
 import { ancestorsOf } from '../groups/ancestors.ts'
-import { countRedrive, editBarrier, endWaitIfComplete } from '../groups/barriers.ts'
+import { countAnew, countRedrive, editBarrier, endWaitIfComplete } from '../groups/barriers.ts'
 import { type Barrier, hasBarrier } from '../records/family-records.ts'
-import type { CancelMark, Reservation, TaskRecord } from '../records/records.ts'
+import type { CancelMark, Failure, Reservation, TaskRecord } from '../records/records.ts'
 import { taskStates } from '../records/states.ts'
 import { noteUncancelledRun, wasJitteredAtPause } from '../schedules/jittered-runs.ts'
 import {
@@ -43,6 +44,7 @@ export function uncancelTask(state: State, { key, operation }: UncancelTask): Ou
   if (task.state !== 'CANCELLED') return ok(version, true)
   const mark = task.extra?.cancelMark
   if (mark?.operation !== operation) return { ok: false, code: 'TASK_ENDED', version }
+  if (mark.failure !== undefined) return restoreDeadLetter(state, task, mark, mark.failure)
   if (task.lease !== undefined) return { ok: false, code: 'TASK_IN_FLIGHT', version }
   if (task.origin?.run !== undefined && scheduleOf(state, task) === undefined) {
     return { ok: false, code: 'SCHEDULE_NOT_FOUND', version }
@@ -74,6 +76,27 @@ export function finishUncancel(state: State, { key, operation }: FinishUncancel)
   clearCancelMark(state, task)
   collectEndedCalls(state, task)
   endWaitIfComplete(state, task)
+  return ok(task.version)
+}
+
+/** Unlike a task that waits again, a dead letter needs neither its schedule nor its parent. */
+function restoreDeadLetter(
+  state: State,
+  task: TaskRecord,
+  mark: CancelMark,
+  { endedAtMs, endReason, endNote }: Failure,
+): Outcome {
+  const refused =
+    (mark.removedCount > 0 ? refuseIfIncomplete(state, task, mark) : undefined) ??
+    refuseIfAncestorCancelled(state, task)
+  if (refused !== undefined) return refused
+  changeTask(state, task, 'FAILED', (t) => {
+    t.endedAtMs = endedAtMs
+    t.endReason = endReason
+    addExtra(t, { endNote })
+    setCancelMark(t, undefined)
+  })
+  countAnew(state, task, 'cancelled')
   return ok(task.version)
 }
 

@@ -6,6 +6,7 @@
 //       therefore recreates a state that the family has had, and an interruption does no harm.
 
 import type { Outcome, UndeleteTask } from '../command.ts'
+import { isParked } from '../groups/parked-records.ts'
 import { canRelinkChild, relinkChild } from '../groups/siblings.ts'
 import { limits } from '../limits.ts'
 import { addFamily, nowMs, ok, type State, storeTask } from '../state.ts'
@@ -26,7 +27,8 @@ export function undeleteTask(state: State, command: UndeleteTask): Outcome {
     return { ok: false, code: 'GROUP_REFUSED', version: 0, fault: 'INCOMPLETE' }
   }
   const keptUntilMs = nowMs(state) + limits.undeletedKeptMsMin
-  if (retainedUntilMs(task) < keptUntilMs) addFamily(task, { keptUntilMs })
+  // The relative that would have woken a parked record may be gone (GROUP-11).
+  if (retainedUntilMs(task) < keptUntilMs || isParked(task)) addFamily(task, { keptUntilMs })
   storeTask(state, task)
   relinkChild(state, task)
   rememberRequest(state, { key, hash, memoryMs })

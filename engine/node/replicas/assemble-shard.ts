@@ -117,6 +117,7 @@ export function assembleShard(
     minimumLevel,
     passGapMsMax: choosePassGapMsMax(clock),
     schedules: shared.schedules,
+    queues: shared.queues,
     warn: node.warn,
     auditNode: node.environment.auditsFully === true ? () => shared.limits.audit() : undefined,
     onMismatch: (mismatch) => {

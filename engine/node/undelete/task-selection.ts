@@ -69,6 +69,10 @@ export function rewindCancel(task: TaskRecord, atMs: number): TaskRecord {
   const { endReason, endedAtMs, extra } = task
   const isCancelled = endReason === 'CANCELLED_BY_CLIENT' || endReason === 'PARENT_CANCELLED'
   if (!isCancelled || endedAtMs < atMs) return task
+  if (extra?.cancelMark?.failure !== undefined) {
+    const { endNote, ...end } = extra.cancelMark.failure
+    return { ...task, state: 'FAILED', ...end, extra: { ...extra, endNote } }
+  }
   const { state, nextAttemptAtMs } = extra?.cancelMark ?? inferStateBeforeCancel(task)
   return { ...task, state, nextAttemptAtMs, endedAtMs: 0, endReason: 'NONE' }
 }

@@ -27,7 +27,7 @@ import type { Methods, RequestOf } from '#engine/api/request/methods'
 import { checkPauseEnd } from '#engine/api/schedules/schedule-actions'
 import type { ScheduleContext, TimesContext } from '#engine/api/schedules/schedule-calls'
 import { compileScheduleFilter } from '#engine/api/schedules/schedule-filter'
-import { cancelUnlistedRuns } from '#engine/api/schedules/unlisted-runs'
+import { cancelFailedRuns, cancelUnlistedRuns } from '#engine/api/schedules/unlisted-runs'
 
 /** One scan after another, a page of schedules could miss its deadline on a busy node. */
 const scansAtOnce = 20
@@ -107,17 +107,26 @@ function createScheduleStep(
       return (await router.call(shard, 'read', read, deadlineMs)).schedules
     },
     async change(page, schedules) {
-      if (page.request.details['cancelTasks'] === true) {
-        // Cancel the runs before deleting the schedule, so that a retry of this page can still find
-        // the schedule and its runs.
-        for (let from = 0; from < schedules.length; from += scansAtOnce) {
-          const some = schedules.slice(from, from + scansAtOnce)
-          await Promise.all(some.map((one) => cancelUnlistedRuns(context, one, page.deadlineMs)))
-        }
-      }
+      const cancelled = page.request.details['cancelTasks'] === true ? schedules : []
+      const { deadlineMs } = page
+      // Cancel the runs before deleting the schedule, so that a retry of this page can still find
+      // the schedule and its runs.
+      await scanEach(cancelled, (one) => cancelUnlistedRuns(context, one, deadlineMs))
+      await scanEach(cancelled, (one) => cancelFailedRuns(context, one, deadlineMs))
       await changeRecords(context, page, schedules, commandFor)
+      // A run may have failed in between, and the deletion cancels only unfinished ones.
+      const active = cancelled.filter((one) => lifeOf(one).runningCount > 0)
+      await scanEach(active, (one) => cancelFailedRuns(context, one, deadlineMs))
     },
   })
+}
+
+async function scanEach(
+  schedules: readonly ScheduleRecord[],
+  scan: (schedule: ScheduleRecord) => Promise<number>,
+): Promise<void> {
+  for (let from = 0; from < schedules.length; from += scansAtOnce)
+    await Promise.all(schedules.slice(from, from + scansAtOnce).map(scan))
 }
 
 const pauseCommand: CommandFor<ScheduleRecord> = (schedule, request) => {

@@ -9,6 +9,7 @@ import type { BulkPage } from '#engine/api/operations/operation-page'
 import { addNote } from '#engine/api/operations/operation-notes'
 import { operationLimits } from '#engine/api/operations/operation-limits'
 import type { ShardContext } from '#engine/api/request/context'
+import { isCancellable } from './cancel-selection.ts'
 import type { Screen } from './dead-letter-selection.ts'
 import { RelatedTasks } from '#engine/api/tasks/reads/related-tasks'
 
@@ -27,9 +28,9 @@ export type Preview = (
  * Notes the parents whose children would be cancelled too. Those children do not count towards
  * `max_affected`, which has always let a script cancel one group with a limit of 1.
  */
-export const previewCancels: Preview = async (_context, { tally }, tasks) => {
+export const previewCancels: Preview = async (_context, { tally, request }, tasks) => {
   for (const task of tasks) {
-    if (task.endedAtMs === 0 && task.extra?.family?.lastChild)
+    if (isCancellable(task, request) && task.extra?.family?.lastChild)
       addNote(tally, 'HAS_CHILDREN', task.key)
   }
   return tasks
@@ -107,10 +108,12 @@ export async function previewUncancels(
     unlinkedReruns: [],
   }).load(tasks)
   for (const task of tasks) {
-    const run = task.origin?.run
+    // A dead letter does not run when it comes back, so it needs neither schedule nor parent.
+    const willRun = task.extra?.cancelMark?.failure === undefined
+    const run = willRun ? task.origin?.run : undefined
     if (run && !schedules.some((schedule) => schedule?.number === run.scheduleNumber)) continue
     const ancestors = ancestorsOf(related, task)
-    const isOrphan = (ancestors.at(-1) ?? task).extra?.family?.link !== undefined
+    const isOrphan = willRun && (ancestors.at(-1) ?? task).extra?.family?.link !== undefined
     if (isOrphan || task.extra?.cancelMark?.removedCount !== 0) continue
     if (ancestors.every(({ key, state }) => state !== 'CANCELLED' || returning.has(key)))
       returning.add(task.key)

@@ -7,8 +7,14 @@ import { durationMs } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { specToWire } from '#engine/shard/codec/task-spec'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { buildInitialTask, hasEnded, isKnownDone, namespaceOf, type TaskRecord } from '#machine'
-import { apiLimits } from '#proto'
+import {
+  buildInitialTask,
+  hasEnded,
+  isKnownDone,
+  namespaceOf,
+  type TaskRecord,
+  withRetention,
+} from '#machine'
 import { startOperation } from '#engine/api/operations/operation-service'
 import type { CallContext } from '#engine/api/request/context'
 import type { Methods } from '#engine/api/request/methods'
@@ -147,8 +153,7 @@ function withDefaultRetention(context: TaskContext, command: RerunCommand): Reru
   const { key, definition } = command
   const fresh = { queue: definition.queue, target: specToWire(definition.spec).target }
   const { retention } = inherit(context, namespaceOf(key), fresh)
-  const retentionMs = durationMs(retention) ?? apiLimits.retentionMsDefault
-  return { ...command, definition: { ...definition, retentionMs } }
+  return { ...command, definition: withRetention(definition, durationMs(retention)) }
 }
 
 function previewResult(task: TaskRecord, command: RerunCommand): TaskRecord {

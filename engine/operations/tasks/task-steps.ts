@@ -41,6 +41,7 @@ import {
   waitersFirst,
   waitersLast,
 } from '#engine/api/tasks/groups/family-order'
+import { isCancellable, namesDeadLetters } from './cancel-selection.ts'
 import { withBufferedRuns } from './buffered-run-pages.ts'
 import {
   applyScreen,
@@ -56,7 +57,7 @@ import {
   encodePolicyChange,
 } from '#engine/api/tasks/input/policy-change'
 import { checkDifferences } from './redrive-differences.ts'
-import { buildCancelCommand } from '#engine/api/tasks/calls/task-calls'
+import { buildCancelCommand, buildNamedCancelCommand } from '#engine/api/tasks/calls/task-calls'
 import {
   admitOverrides,
   encodeOverrides,
@@ -358,8 +359,9 @@ function dropRefused(
 }
 
 export const cancelCommand: CommandFor<TaskRecord> = (task, request) => {
-  if (task.endedAtMs !== 0) return undefined
-  return buildCancelCommand(task.key, unconditional, reasonOf(request))
+  if (!isCancellable(task, request)) return undefined
+  const build = namesDeadLetters(request) ? buildNamedCancelCommand : buildCancelCommand
+  return build(task.key, unconditional, reasonOf(request))
 }
 
 /** Only tasks that have ended are deleted; the others must be cancelled first. */

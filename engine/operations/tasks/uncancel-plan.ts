@@ -27,6 +27,7 @@ interface MarkedTask extends Pick<TaskRecord, 'key' | 'number' | 'endedAtMs'> {
   readonly isWaiter: boolean
   readonly isMember: boolean
   readonly wasRunning: boolean
+  readonly wasDeadLetter: boolean
   readonly isDone: boolean
   readonly isCopied: boolean
   readonly dedupeKey: string | undefined
@@ -58,6 +59,7 @@ export class UncancelPlanner {
       isWaiter: hasBarrier(task),
       isMember: hasBarrier(task) || extra?.family?.link !== undefined,
       wasRunning: taskStates[extra?.cancelMark?.state ?? 'PENDING'].isLeased,
+      wasDeadLetter: extra?.cancelMark?.failure !== undefined,
       isDone: isKnownDone(task),
       isCopied: isSuperseded,
       dedupeKey,
@@ -97,7 +99,7 @@ export class UncancelPlanner {
       if (incomplete.has(unitOf(task))) {
         return 'a record of its group has been removed; undo again to take it from the archive'
       }
-      const repeat = reruns ? undefined : this.describeRepeat(task)
+      const repeat = reruns || task.wasDeadLetter ? undefined : this.describeRepeat(task)
       return repeat && `${repeat}; an undo with "rerun" brings it back all the same`
     }
     const uncancel = (task: MarkedTask): PlannedCommand => {

@@ -103,7 +103,7 @@ export const callbackFields: Fields<Callback> = {
 }
 export const callback = recordLayout<Callback>(3, callbackFields)
 
-export const definitionExtra = recordLayout<DefinitionExtra>(8, {
+export const definitionExtra = recordLayout<DefinitionExtra>(9, {
   jitterMs: number,
   basicSpec: bytes,
   callbacks: listOf(callback),
@@ -116,6 +116,7 @@ export const definitionExtra = recordLayout<DefinitionExtra>(8, {
   handler: optional(text, { since: 0, none: 0 }),
   fairness: optional(recordLayout(2, { key: text, weight: number }), { since: 0, none: 0 }),
   orderingKey: optional(text, { since: 0 }),
+  isRetentionSet: optional(flag, { since: 17, isDroppable: true }),
 })
 
 export const definition: Layout<TaskDefinition> = recordLayout<TaskDefinition>(10, {

@@ -54,7 +54,7 @@ const link = recordLayout<Link>(10, {
 
 const openGroup = recordLayout<OpenGroup>(2, { key: text, token: number })
 
-export const family = recordLayout<Family>(10, {
+export const family = recordLayout<Family>(11, {
   link: orNone(link),
   before: orNone(barrier),
   started: orNone(barrier),
@@ -65,6 +65,7 @@ export const family = recordLayout<Family>(10, {
   isInDoubt: flag,
   openGroups: optional(listOf(openGroup), { since: 11 }),
   called: optional(barrier, { since: 14 }),
+  parkedKeys: optional(listOf(text), { since: 17 }),
 })
 
 export const newChild = layout<NewChild>({

@@ -287,4 +287,5 @@ export const step = layout<ScheduleStep>({
   zoneOffsets,
   areRunsPaused: optional(flag, { since: 17, isDroppable: true }),
   hasNewZoneRules: optional(flag, { since: 17, isDroppable: true }),
+  isRetentionSet: optional(flag, { since: 17, isDroppable: true }),
 })

@@ -75,6 +75,15 @@ export function splitSchedule(bytes: Uint8Array): ScheduleParts {
   return { times, anchorMs, jitter: { maxMs, isRandom: isRandom === 1 } }
 }
 
+const retentionTag = toDelimitedTag(16)
+
+/** Reads the schedule's own `retention.max_age`. Most have none, and are not decoded. */
+export function readOwnRetentionMs(bytes: Uint8Array): number | undefined {
+  const [version, message] = packr.unpack(bytes) as NewFields
+  if (version === formatVersion && !findProtoField(message, retentionTag)) return undefined
+  return durationMs(decodeSchedule(bytes).message.retention?.maxAge)
+}
+
 /**
  * The fields are the format, the Schedule message, anchorMs, jitterMaxMs, isRandom and localDays.
  * Version 0.1.0 reads the first five.

@@ -8,6 +8,7 @@ import {
   type AttemptRecord,
   type CallbackCause,
   type CancelMark,
+  type Failure,
   type DefinitionExtra,
   endReasons,
   type Lease,
@@ -114,11 +115,18 @@ const released = recordLayout<ReleasedAttempt>(2, {
   outcome: oneOf(namesByCode(attemptOutcomes, 'released'), 'released outcome'),
 })
 
-const cancelMark = recordLayout<CancelMark>(4, {
+const failure = recordLayout<Failure>(3, {
+  endedAtMs: number,
+  endReason: oneOf(endReasons, 'end reason'),
+  endNote: text,
+})
+
+const cancelMark = recordLayout<CancelMark>(5, {
   operation: text,
   state: taskState,
   nextAttemptAtMs: number,
   removedCount: number,
+  failure: optional(failure, { since: 17 }),
 })
 
 const snoozed = recordLayout<SnoozedAttempt>(3, {
@@ -134,7 +142,7 @@ const lineage = recordLayout<Lineage>(4, {
   partlyDoneBy: optional(text, { since: 14 }),
 })
 
-const extra = recordLayout<TaskExtra>(23, {
+const extra = recordLayout<TaskExtra>(24, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -163,6 +171,7 @@ const extra = recordLayout<TaskExtra>(23, {
   steps: optional(steps, { since: 14 }),
   sparedFromMs: optional(number, { since: 15 }),
   earlySignals: optional(listOf(signal), { since: 15 }),
+  isKept: optional(flag, { since: 17 }),
 })
 
 /**

@@ -18,6 +18,8 @@ export interface Usage {
   /** The number of tasks that are waiting for an attempt, due or not. */
   readonly waiting: number
   readonly inFlight: number
+  /** A node of 0.12.0 does not send this. */
+  readonly deadLetters?: number
   readonly scheduleCount: number
   /** The size of the stored payloads, excluding changes that have not been flushed. */
   readonly payloadBytes: number
@@ -47,6 +49,7 @@ export function measureShardUsage(
   return {
     waiting: countOf('PENDING') + countOf('RETRYING'),
     inFlight: countOf('CLAIMED') + countOf('RUNNING'),
+    deadLetters: countOf('FAILED'),
     scheduleCount: known.scheduleCount,
     payloadBytes: known.payloadBytes.find(([name]) => name === namespace)?.[1] ?? 0,
     ...known.rates.sumNamespace(namespace, known.nowMs),
@@ -54,10 +57,12 @@ export function measureShardUsage(
 }
 
 export function sumUsage(parts: readonly Usage[]): Usage {
-  const sum = (field: keyof Usage): number => parts.reduce((total, part) => total + part[field], 0)
+  const sum = (field: keyof Usage): number =>
+    parts.reduce((total, part) => total + (part[field] ?? 0), 0)
   return {
     waiting: sum('waiting'),
     inFlight: sum('inFlight'),
+    deadLetters: sum('deadLetters'),
     scheduleCount: sum('scheduleCount'),
     payloadBytes: sum('payloadBytes'),
     started: sum('started'),

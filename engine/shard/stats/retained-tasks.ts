@@ -6,6 +6,7 @@
 import { type Clock, nextTurn } from '#base/clock'
 import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-counts'
 import { memoized } from '#engine/kernel/caches'
+import { decodeTask } from '../codec/record-codec.ts'
 import { decodeSchedule } from '../codec/schedule-spec.ts'
 import { deadQueueHash } from '../dead-letter-index.ts'
 import type { EndedRuns } from '../ended-runs.ts'
@@ -122,7 +123,7 @@ export class RetainedScan {
     for (const { namespace, queue: id, counts } of machine.counts()) {
       for (const type of types) {
         const scope = { type, namespace, id }
-        const count = countInStates(counts, this.statesOf(scope))
+        const count = countInStates(counts, statesOf(scope))
         // A scope cannot be full unless some shard holds at least an equal share of its limit.
         if (count > 0 && count * shardCount >= this.bounds.getLimit(scope)) found.push(scope)
       }
@@ -141,13 +142,6 @@ export class RetainedScan {
     return found
   }
 
-  /** Returns the states of the tasks that count towards the limit of a queue's scope. */
-  private statesOf(scope: RetentionScope): readonly TaskState[] {
-    if (scope.type === 'dead') return ['FAILED']
-    if (!this.bounds.sparesDeadLetters(scope)) return terminalStates
-    return terminalStates.filter((state) => state !== 'FAILED')
-  }
-
   private readScheduleLimit(machine: Machine, scope: RetentionScope): number {
     const schedule = machine.readSchedule(joinKey(scope.namespace, scope.id))
     return schedule === undefined
@@ -164,15 +158,19 @@ export class RetainedScan {
     const { type, namespace, id } = scope
     if (type === 'schedule') {
       this.runs.forget(joinKey(namespace, id))
-      const { count, oldest } = await findOldestRuns(source, scope, limit)
+      const { failed, others } = await findOldestRuns(source, scope, limit)
       const max = this.readScheduleLimit(machine, scope)
+      // Each kind has the whole limit. The trimmer asks again until neither has an excess.
+      const isOfFailed = failed.count > max && failed.oldest.length > 0
+      const { count, oldest } = isOfFailed ? failed : others
       // A schedule is checked only when `this.runs` has counted enough newly ended runs for it. Put
       // back the excess runs that are not removed this time, such as those that are too recent.
       // Otherwise they would stay if the schedule never ran again.
-      this.runs.add(joinKey(namespace, id), count - max - oldest.length)
+      for (const runs of [failed, others])
+        this.runs.add(joinKey(namespace, id), runs.count - max - runs.oldest.length)
       return { count, oldest, max }
     }
-    const count = countInStates(machine.countsOf(namespace, id) ?? [], this.statesOf(scope))
+    const count = countInStates(machine.countsOf(namespace, id) ?? [], statesOf(scope))
     const found = type === 'dead' ? await findOldestDeadLetters(source, scope, limit) : []
     if (type === 'queue') {
       for (const term of termsOfQueue(scope)) {
@@ -189,7 +187,7 @@ export class RetainedScan {
   ): Promise<RetainedTask[]> {
     const { store, group } = source
     const { term, scope, limit } = query
-    const states = this.statesOf(scope)
+    const states = statesOf(scope)
     const found: RetainedTask[] = []
     const { rowsMax: limitRows, rememberedMax } = retainedLimits
     const range = keys.indexTermRange(group, term, this.cursors.get(term) ?? 0)
@@ -216,13 +214,20 @@ export class RetainedScan {
   }
 }
 
+const statesOfOthers = terminalStates.filter((state) => state !== 'FAILED')
+
+/** Returns the states of the tasks that count towards the limit of a queue's scope. */
+function statesOf({ type }: RetentionScope): readonly TaskState[] {
+  return type === 'dead' ? ['FAILED'] : statesOfOthers
+}
+
 /**
  * Returns the index terms that cover a queue's finished tasks. Each term lists its tasks in order
  * of creation. The queue `default` has no term, so those of the final states are used.
  */
 function termsOfQueue({ namespace, id }: RetentionScope): number[] {
   if (isQueueIndexed(id)) return [indexTermOf.queue(namespace, id)]
-  return terminalStates.map((state) => indexTermOf.state(namespace, state))
+  return statesOfOthers.map((state) => indexTermOf.state(namespace, state))
 }
 
 async function findOldestDeadLetters(
@@ -243,12 +248,17 @@ async function findOldestDeadLetters(
   return found
 }
 
-/** Counts a schedule's finished runs from their keys, and finds the oldest by nominal time. */
+interface CountedRuns {
+  count: number
+  readonly oldest: RetainedTask[]
+}
+
+/** Counts a schedule's failed and other finished runs, and finds the oldest by nominal time. */
 async function findOldestRuns(
   source: RetentionSource,
   { namespace, id }: RetentionScope,
   limit: number,
-): Promise<Pick<RetainedTasks, 'count' | 'oldest'>> {
+): Promise<Record<'failed' | 'others', CountedRuns>> {
   const { store, group, machine } = source
   // Records that were just removed must not be counted again.
   await source.written()
@@ -257,23 +267,23 @@ async function findOldestRuns(
   // A run's key continues with its time, and ':' sorts after all digits. This excludes the runs'
   // children, which sort later and may number millions.
   const until = keys.taskKey(group, `${scheduleKey}@:`)
-  const oldest: RetainedTask[] = []
-  // The scan counts every run, so subtract the unfinished ones in advance.
-  let count = -(machine.readSchedule(scheduleKey)?.life?.runningCount ?? 0)
+  const failed: CountedRuns = { count: 0, oldest: [] }
+  const others: CountedRuns = { count: 0, oldest: [] }
   for await (const page of store.scan({ from, until, priority: 'scan' })) {
     for (const row of page) {
       const key = keys.parseKey(row.key)
       if (key?.type !== 'task' || parseOccurrenceKey(key.key) !== scheduleKey) continue
-      count += 1
-      if (oldest.length >= limit) continue
-      const task = machine.readTask(key.key)
-      if (task === undefined) continue
+      const stored = decodeTask(row.value, key.key)
       // A caller's task can have a run's id if it is older than the schedule (ID-1).
-      if (task.origin === undefined) count -= 1
-      else if (hasEnded(task) && isRemovable(source, task)) oldest.push(toRetainedTask(task))
+      if (stored.origin === undefined || !hasEnded(stored)) continue
+      const runs = stored.state === 'FAILED' ? failed : others
+      runs.count += 1
+      const task = runs.oldest.length < limit ? machine.readTask(key.key) : undefined
+      if (task?.state === stored.state && isRemovable(source, task))
+        runs.oldest.push(toRetainedTask(task))
     }
   }
-  return { count, oldest }
+  return { failed, others }
 }
 
 function readFinishedTask(

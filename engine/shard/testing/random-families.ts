@@ -49,6 +49,7 @@ export const family: fc.Arbitrary<Family> = complete({
   edgeCount: natural,
   sweep: orUndefined(record({ next: text, dueMs: natural })),
   keptUntilMs: natural,
+  parkedKeys: maybe(list(text)),
   isInDoubt: fc.boolean(),
   called: maybe(barrier),
   openGroups: maybe(list(record({ key: text, token: natural }))),

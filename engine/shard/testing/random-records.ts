@@ -91,6 +91,7 @@ const definitionExtra = complete<DefinitionExtra>({
   handler: maybe(text),
   fairness: maybe(complete({ key: text, weight: natural })),
   orderingKey: maybe(text),
+  isRetentionSet: maybe(yes),
 })
 
 export const definition: fc.Arbitrary<TaskDefinition> = complete({
@@ -230,6 +231,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     ...write,
     reason: maybe(text),
     operation: maybe(text),
+    endsDeadLetter: maybe(yes),
   }),
   UncancelTask: complete({ type: typed('UncancelTask'), key: text, operation: text }),
   FinishUncancel: complete({ type: typed('FinishUncancel'), key: text, operation: text }),
@@ -434,7 +436,15 @@ const taskExtra = complete<TaskExtra>({
   collected: maybe(complete({ events: list(bytes), countMax: natural })),
   slot: maybe(fc.constantFrom('AWAITED', 'TAKEN')),
   cancelMark: maybe(
-    complete({ operation: text, state, nextAttemptAtMs: natural, removedCount: natural }),
+    complete({
+      operation: text,
+      state,
+      nextAttemptAtMs: natural,
+      removedCount: natural,
+      failure: maybe(
+        complete({ endedAtMs: natural, endReason: fc.constantFrom(...endReasons), endNote: text }),
+      ),
+    }),
   ),
   unread: maybe(complete({ count: natural, token: natural, error: text })),
   snoozed: maybe(complete({ attempt: natural, token: natural, output })),
@@ -473,6 +483,7 @@ const taskExtra = complete<TaskExtra>({
     }),
   ),
   sparedFromMs: maybe(natural),
+  isKept: maybe(yes),
   earlySignals: maybe(list(signal)),
   starter: maybe(complete({ key: text, number: natural })),
   lineage: maybe(

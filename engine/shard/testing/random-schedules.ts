@@ -227,6 +227,7 @@ const step: fc.Arbitrary<ScheduleStep> = complete({
   isHeld: maybe(yes),
   areRunsPaused: maybe(yes),
   hasNewZoneRules: maybe(yes),
+  isRetentionSet: maybe(yes),
   zoneOffsets,
 })
 

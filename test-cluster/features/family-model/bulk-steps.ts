@@ -23,7 +23,7 @@ import type { Comparison } from './comparison.ts'
 import type { Task } from './model.ts'
 import type { Step } from './steps.ts'
 
-const request = { details: {} } as OperationRequest
+const request = { details: { filter: {} } } as unknown as OperationRequest
 
 function selectRandomTasks({ model, prng }: Comparison): Task[] {
   const share = prng.range(1, 5)

@@ -228,10 +228,13 @@ export class Model {
     else task.hasEarlierSuccess = true
   }
 
-  cancel(task: Task): void {
+  cancel(task: Task, endsDeadLetter: boolean = false): void {
+    // Parents are older than their children, so each is decided before them.
     for (const one of this.tasks) {
       const isReached = one === task || one.ancestors.includes(task)
-      if (isReached && one.isUnfinished) this.end(one, 'CANCELLED')
+      const isDropped = one === task ? endsDeadLetter : isBelowCancelled(one)
+      if (isReached && (one.isUnfinished || (one.state === 'FAILED' && isDropped)))
+        this.end(one, 'CANCELLED')
     }
   }
 

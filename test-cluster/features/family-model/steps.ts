@@ -131,10 +131,10 @@ const reportLate = createTaskStep(
 )
 
 const cancel = createTaskStep(
-  (task) => task.isGroup || task.started !== undefined,
+  (task) => task.isGroup || task.started !== undefined || task.state === 'FAILED',
   (run, task) => {
-    run.model.cancel(task)
-    run.apply({ type: 'CancelTask', key: task.key, ...unconditional })
+    run.model.cancel(task, true)
+    run.apply({ type: 'CancelTask', key: task.key, ...unconditional, endsDeadLetter: true })
     // Request leases before the cancellation has reached the descendants. None may be granted.
     for (const { key, ancestors } of run.model.tasks) {
       if (!ancestors.includes(task) || run.prng.range(0, 2) === 0) continue

@@ -21,7 +21,8 @@ import {
   type Selection,
   taskEdits,
 } from './selections.ts'
-import { flatten, type Snapshot, stateOf } from './snapshot.ts'
+import { flatten, type Snapshot, stateOf, type Task } from './snapshot.ts'
+import { workOf } from './ledger.ts'
 import { queues, type World } from './world.ts'
 
 /** What a request may do to the records that it names. rules.ts defines each of these. */
@@ -98,11 +99,12 @@ export const excuses = {
 export type CaseName = Exclude<keyof Operations | SingleMethod, keyof typeof excuses>
 
 const waiting = ['PENDING', 'READY', 'RETRYING']
+const cancellable = [...waiting, 'FAILED']
 const ended = ['COMPLETED', 'FAILED', 'CANCELLED']
 
 export const cases: Record<CaseName, (world: World, now: Snapshot) => Action> = {
   OPERATION_KIND_CANCEL_TASKS: (world, now) =>
-    act('cancel', 'task cancel', drawTaskFilter(world, now, waiting)),
+    act('cancel', 'task cancel', drawTaskFilter(world, now, waiting, cancellable)),
   OPERATION_KIND_DELETE_TASKS: (world, now) =>
     act('delete', 'task delete', drawTaskFilter(world, now, ended)),
   OPERATION_KIND_RUN_TASKS: (world, now) =>
@@ -147,9 +149,11 @@ export const cases: Record<CaseName, (world: World, now: Snapshot) => Action> = 
     return act('cleanUp', 'dlq purge --settled', filter, { onlySettled: true })
   },
   OPERATION_KIND_PURGE_QUEUE: ({ prng }) =>
-    act('cancel', 'queue purge', selectWithTasks(prng.pick(queues))),
+    act('cancel', 'queue purge', selectWithTasks(prng.pick(queues), waiting)),
   OPERATION_KIND_DELETE_QUEUE: () => ({
-    ...act('cancel', 'queue delete --force', selectWithTasks('spare'), { force: true }),
+    ...act('cancel', 'queue delete --force', selectWithTasks('spare', cancellable), {
+      force: true,
+    }),
     limits: 'none',
   }),
   OPERATION_KIND_PAUSE_SCHEDULES: (world) => pause(world, 'schedule', drawScheduleFilter(world)),
@@ -176,14 +180,15 @@ export const cases: Record<CaseName, (world: World, now: Snapshot) => Action> = 
   },
   'TaskService/RunTask': (world, now) => act('move', 'task run', drawTask(world, now, waiting)),
   'TaskService/CancelTask': (world, now) =>
-    act('cancel', 'task cancel', drawTask(world, now, waiting)),
+    act('cancel', 'task cancel', withFailedCopies(drawTask(world, now, cancellable), now)),
   'TaskService/BatchCancelTasks'(world, now) {
-    const taskIds = [...new Set([1, 2].map(() => drawTask(world, now, waiting).words))]
-    return act('cancel', 'task cancel', {
+    const taskIds = [...new Set([1, 2].map(() => drawTask(world, now, cancellable).words))]
+    const selection: Selection = {
       request: { taskIds },
       words: taskIds.join(' '),
       names: ({ task }) => taskIds.includes(task?.taskId ?? ''),
-    })
+    }
+    return act('cancel', 'task cancel', withFailedCopies(selection, now))
   },
   'TaskService/DeleteTask': (world, now) =>
     act('delete', 'task delete', drawTask(world, now, ended)),
@@ -305,9 +310,10 @@ function pause(world: World, kind: string, selection: Selection): Action {
 function deleteSchedules(world: World, selection: Selection): Action {
   if (world.oneIn(2)) return act('delete', 'schedule delete', selection)
   const names: Selection['names'] = (entry, all) => {
-    const isLiveRun = entry.task?.scheduleId !== undefined && entry.task.endTime === undefined
+    const isCancelledRun =
+      entry.task?.scheduleId !== undefined && cancellable.includes(stateOf(entry.task))
     return selection.names(
-      (isLiveRun && all.get(`schedule/${entry.task.scheduleId}`)) || entry,
+      (isCancelledRun && all.get(`schedule/${entry.task.scheduleId}`)) || entry,
       all,
     )
   }
@@ -319,9 +325,21 @@ function deleteSchedules(world: World, selection: Selection): Action {
   )
 }
 
-function selectWithTasks(id: string): Selection {
+/** A cancel by id also ends the other dead letters that stand for the same work. */
+function withFailedCopies(selection: Selection, now: Snapshot): Selection {
+  const failed = [...now.values()].filter((entry) => stateOf(entry.task) === 'FAILED')
+  const works = failed.flatMap((entry) =>
+    entry.task && selection.names(entry, now) ? workOf(entry.task) : [],
+  )
+  const isCopy = (task?: Task): boolean =>
+    task !== undefined && stateOf(task) === 'FAILED' && works.includes(workOf(task))
+  return { ...selection, names: (entry, all) => selection.names(entry, all) || isCopy(entry.task) }
+}
+
+function selectWithTasks(id: string, states: readonly string[]): Selection {
   return {
     ...selectById('queue', id),
-    names: ({ task, queue }) => queue?.queueId === id || (task?.queue === id && !task.endTime),
+    names: ({ task, queue }) =>
+      queue?.queueId === id || (task?.queue === id && states.includes(stateOf(task))),
   }
 }

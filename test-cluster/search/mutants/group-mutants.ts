@@ -73,8 +73,8 @@ export const groupMutants: readonly Mutant[] = [
     id: 'needed-child-expires',
     rule: 'GROUP-4',
     file: 'engine/machine/timers/clock.ts',
-    find: '!findRemovalBlocker(state.tasks, task)',
-    replace: 'true',
+    find: 'blocker !== undefined',
+    replace: 'false',
     effect: 'retention takes a result before the parent has read it',
   },
   {

@@ -108,7 +108,7 @@ export class TaskWrites {
   async cancel(): Promise<void> {
     const { book } = this
     const { api } = book
-    const wanted = api.prng.pick(['PENDING', 'READY', 'RUNNING', 'RETRYING', 'COMPLETED'])
+    const wanted = api.prng.pick(['PENDING', 'READY', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED'])
     const story = book.pick(({ stateSeen }) => stateSeen === `TASK_STATE_${wanted}`)
     if (story === undefined) return
     const write = book.begin(story, 'cancel')

@@ -22,7 +22,7 @@ import { RangeHistogram } from '../history/range-histogram.ts'
 import { useLive } from '#web/api/live'
 import type { Message, Task } from '#web/messages'
 import { BulkButton } from '../operations/bulk-all.ts'
-import { purge, retry } from '../operations/bulk-kinds.ts'
+import { cancel, purge, retry } from '../operations/bulk-kinds.ts'
 import { SelectedActions } from '../operations/bulk-selected.ts'
 import { OperationProgress } from '../operations/progress.ts'
 import { firstPage, pagedCard } from '#web/controls/paged'
@@ -222,7 +222,14 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     props,
     { hasDead: rows.length > 0, reload, download: rows.length > 0 && download },
     pagedCard(paged, () => table(rows, options, columns)),
-    h(SelectedActions, { route, session, kinds: [retry, purge], rows, selection, after: reload }),
+    h(SelectedActions, {
+      route,
+      session,
+      kinds: [retry, cancel, purge],
+      rows,
+      selection,
+      after: reload,
+    }),
   )
 }
 

@@ -13,7 +13,7 @@ import type { Route } from '#web/browser/route'
 import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/parts/filter.ts'
 import { parseNumberField } from '#web/controls/form-input'
 import { plural } from '#web/text/wording'
-import { cancel, type FilterKind, fixFields, retry } from './bulk-kinds.ts'
+import { cancel, type FilterKind, fixFields, retry, unfinished } from './bulk-kinds.ts'
 import { forceField } from '../tasks/parts/task-actions.ts'
 import { countSnoozed } from '../tasks/parts/state-chips.ts'
 import { formatNotes } from './operation-words.ts'
@@ -76,8 +76,12 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
   const answer = await get<'CountTasksResponse'>(at, { ...toTaskQuery(filter), ...ofKind })
+  // A bulk cancel leaves dead letters alone, unless its filter asks for them.
+  const namesFailed =
+    filter.states?.includes('TASK_STATE_FAILED') || filter.deadLetterReasons?.length
+  const states = kind === cancel && !namesFailed ? unfinished : kind.states
   const amount = (answer.byState ?? [])
-    .filter(({ state = '' }) => kind.states.test(state))
+    .filter(({ state = '' }) => states.test(state))
     .reduce((sum, { count = 0 }) => sum + Number(count), 0)
   const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
   const notes =

@@ -64,7 +64,7 @@ export const cancel: BulkKind = {
   verb: 'Cancel',
   done: 'cancelled',
   noun: 'task',
-  states: unfinished,
+  states: /PENDING|READY|CLAIMED|RUNNING|RETRYING|FAILED/,
   isDangerous: true,
   groupNote: 'Any children are cancelled with their parents.',
   fields: [{ name: 'reason', label: 'Reason', hint: 'kept with the tasks' }],

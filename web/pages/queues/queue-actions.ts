@@ -132,7 +132,7 @@ export function PurgeButton({ queue }: { readonly queue: Queue }): ComponentChil
 
 /**
  * Renders the Delete button. It does not force the deletion, so the server refuses while the queue
- * has unfinished tasks.
+ * has unfinished tasks or dead letters.
  */
 export function deleteQueueButton(queue: Queue, route: Route): ComponentChildren {
   const { queueId = '', stats } = queue
@@ -141,8 +141,9 @@ export function deleteQueueButton(queue: Queue, route: Route): ComponentChildren
     if (waiting > 0)
       throw new Error(`${queueId} still has ${tasks(waiting)}. Drain or purge it first.`)
     const dead = Number(stats?.deadLetterCount ?? 0)
-    const rest = dead > 0 ? ` It has ${plural(dead, 'dead letter')}.` : ''
-    return `No task waits in ${queueId}.${rest} Its limits and defaults are lost.`
+    if (dead > 0)
+      throw new Error(`${queueId} still has ${plural(dead, 'dead letter')}. Retry or delete them.`)
+    return `No task waits in ${queueId}. Its limits and defaults are lost.`
   }
   const act = async (): Promise<string> => {
     await remove(pathOf(queueKind, queue), { requestId: newRequestId() })

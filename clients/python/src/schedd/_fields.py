@@ -94,8 +94,9 @@ class TaskChanges(TypedDict, total=False):
     is chosen on creation, and `next_attempt_time` includes it."""
     retention: timedelta | None
     """How long the task is kept after it has finished, from 1 minute to 366 days. The default is
-    the queue's retention. The minimum ensures that a request which is retried after a lost response
-    still finds the task."""
+    the queue's retention. If nobody has set one, it is unset: a FAILED task then stays, and any
+    other is kept for 7 days. The minimum ensures that a request which is retried after a lost
+    response still finds the task."""
     callbacks: Sequence[models.Callback]
     """Up to 8 messages to send about the task's outcome."""
     concurrency_key: str

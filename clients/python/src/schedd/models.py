@@ -688,8 +688,9 @@ class Task:
     is chosen on creation, and `next_attempt_time` includes it."""
     retention: timedelta | None = None
     """How long the task is kept after it has finished, from 1 minute to 366 days. The default is
-    the queue's retention. The minimum ensures that a request which is retried after a lost response
-    still finds the task."""
+    the queue's retention. If nobody has set one, it is unset: a FAILED task then stays, and any
+    other is kept for 7 days. The minimum ensures that a request which is retried after a lost
+    response still finds the task."""
     callbacks: Sequence[Callback] = field(default_factory=list)
     """Up to 8 messages to send about the task's outcome."""
     ordering_key: str = ""
@@ -757,7 +758,8 @@ class Task:
     result: TaskResult | None = None
     """What the last attempt of a COMPLETED task returned. Only the FULL view includes this."""
     expire_time: datetime | None = None
-    """When the record will be deleted."""
+    """When the record will be deleted. It is unset for a dead letter that stays, and for the tasks
+    that it keeps."""
     shard: int = 0
     """The shard that keeps it."""
     snooze_count: int = 0
@@ -1026,12 +1028,13 @@ class RetentionPolicy(_Policy):
     first."""
 
     max_age: timedelta | None = None
-    """How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
-    days. The range is 0 seconds to 366 days."""
+    """How long a task is kept after it has finished. If unset, it is inherited. If nobody has set
+    one, a FAILED task stays, and any other is kept for 7 days. The range is 0 seconds to 366
+    days."""
     max_count: int = 0
     """The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
-    most 10,000,000. A queue's dead letters do not count if its `dead_letter_policy` sets
-    `retention` or `max_count`."""
+    most 10,000,000. FAILED tasks are counted apart, against the same number, unless the queue's
+    `dead_letter_policy` limits them."""
     by_state: Sequence[StateRetention] = field(default_factory=list)
     """Overrides `max_age` for tasks in particular states. At most one per state."""
 
@@ -1232,10 +1235,11 @@ class DeadLetterPolicy(_Policy):
     """How a queue keeps its FAILED tasks."""
 
     retention: timedelta | None = None
-    """How long dead letters are kept. By default the queue's retention applies. The range is 0
-    seconds to 366 days."""
+    """How long dead letters are kept. If unset, the retention that a user has set for other
+    finished tasks applies. Without one, they stay. The range is 0 seconds to 366 days."""
     max_count: int = 0
-    """The maximum number of dead letters. The default is 100,000. At most 10,000,000."""
+    """The maximum number of dead letters. With STOP_DISPATCH the default is 100,000. At most
+    10,000,000."""
     on_full: DeadLetterOverflow = "UNSPECIFIED"
     """What happens when the queue has `max_count` dead letters."""
     disabled: bool = False
@@ -1478,7 +1482,7 @@ class DeadLetter:
     attempts: Sequence[Attempt] = field(default_factory=list)
     """The last attempts, at most 10, the newest first. Only the FULL view includes this."""
     expire_time: datetime | None = None
-    """When it will be deleted."""
+    """When it will be deleted. It is unset if the dead letter stays."""
     late_success_time: datetime | None = None
     """When an attempt reported a success that came too late to complete the task. If this is set, a
     redrive would repeat work that is done, so a bulk redrive leaves the task out."""

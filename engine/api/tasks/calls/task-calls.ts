@@ -129,6 +129,13 @@ export function buildCancelCommand(
   return { type: 'CancelTask', key, ...guards, ...(reason === '' ? {} : { reason }) } as const
 }
 
+/** Builds a cancel that also ends a dead letter, for a caller who has named or selected it. */
+export function buildNamedCancelCommand(
+  ...cancel: Parameters<typeof buildCancelCommand>
+): Extract<Command, { type: 'CancelTask' }> {
+  return { ...buildCancelCommand(...cancel), endsDeadLetter: true }
+}
+
 export function estimateCommandBytes(command: Command): number {
   let bytes = commandBytes
   if ('definition' in command && command.definition) {

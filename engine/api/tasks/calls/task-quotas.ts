@@ -9,6 +9,7 @@
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { joinKey } from '#machine'
+import { formatCount } from '#engine/api/problems/problem'
 import type { CallContext, ResourceContext } from '#engine/api/request/context'
 import { assertDiskHasRoom, claimDiskRoom } from '#engine/api/request/disk-admission'
 import type { UsageReader } from './usage-reader.ts'
@@ -40,6 +41,7 @@ interface NewTask {
 interface Counted {
   readonly atMs: number
   used: number
+  readonly deadLetters: number
 }
 
 /** A quota that applies to a call, and the amount that the call `adds` to its usage. */
@@ -103,8 +105,8 @@ export class TaskQuotas {
 
   private async check(bounds: readonly Bound[], call: CallContext): Promise<void> {
     for (const bound of bounds) {
-      const used = await this.readUsage(bound, call)
-      if (used + bound.adds > bound.max) throw quotaExceededError(bound, used)
+      const counted = await this.readUsage(bound, call)
+      if (counted.used + bound.adds > bound.max) throw quotaExceededError(bound, counted)
     }
   }
 
@@ -154,13 +156,13 @@ export class TaskQuotas {
     return { namespace, count, perSecond: quotas?.maxWritesPerSecond ?? 0 }
   }
 
-  private async readUsage(bound: Bound, call: CallContext): Promise<number> {
+  private async readUsage(bound: Bound, call: CallContext): Promise<Counted> {
     const name = toCacheKey(bound)
     const nowMs = this.context.clock.monotonicMs()
     const before = this.counted.get(name)
     if (before !== undefined && nowMs - before.atMs < quotaLimits.countAgeMaxMs) {
       const isFar = (before.used + bound.adds) * 100 <= bound.max * quotaLimits.farPercent
-      if (isFar) return before.used
+      if (isFar) return { ...before }
     }
     const { namespace, queue, limit } = bound
     const usage = await this.usage({ namespace, queue, countsSchedules: false }, call)
@@ -168,8 +170,9 @@ export class TaskQuotas {
     const tasks = limit === 'max_tasks' ? usage.waiting : usage.waiting + usage.inFlight
     const used = limit === 'max_payload_bytes' ? usage.payloadBytes : tasks
     if (this.counted.size >= quotaLimits.rememberedMax) this.counted.clear()
-    this.counted.set(name, { atMs: nowMs, used })
-    return used
+    const counted = { atMs: nowMs, used, deadLetters: usage.deadLetters ?? 0 }
+    this.counted.set(name, counted)
+    return { ...counted }
   }
 }
 
@@ -179,14 +182,20 @@ function toCacheKey({ limit, namespace, queue }: Omit<Bound, 'adds' | 'max'>): s
 
 function quotaExceededError(
   { limit, namespace, queue, max, adds }: Bound,
-  used: number,
+  { used, deadLetters }: Counted,
 ): SchedulerError {
   const [is, whose] = {
     max_tasks: ['tasks wait in', `queue ${joinKey(namespace, queue)}`],
     max_live_tasks: ['tasks live in', `namespace ${namespace}`],
     max_payload_bytes: ['bytes are kept in', `namespace ${namespace}`],
   }[limit]
-  const message = `${limit} of ${whose} is ${max}: ${used} ${is} it, ${adds} more do not fit`
+  const problem = `${limit} of ${whose} is ${max}: ${used} ${is} it, ${adds} more do not fit`
+  // Unlike other finished tasks, dead letters may never make room by themselves.
+  const message =
+    limit === 'max_payload_bytes' && deadLetters > 0
+      ? `${problem}; that includes ${formatCount(deadLetters, 'dead letter')}: redrive them, or ` +
+        'delete them with "schedctl dlq purge"'
+      : problem
   const metadata = { limit, used: String(used), max: String(max), namespace, queue }
   return new SchedulerError('OVERLOADED', message, { metadata, retryAfterMs: 1_000 })
 }

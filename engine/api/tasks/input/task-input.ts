@@ -6,7 +6,13 @@ import { defaultQueue } from '#engine/kernel/default-names'
 import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { encodeSpec, hasRareFields, type Spec } from '#engine/shard/codec/task-spec'
-import type { Callback, DefinitionExtra, DeliveryGuarantee, TaskDefinition } from '#machine'
+import {
+  type Callback,
+  type DefinitionExtra,
+  type DeliveryGuarantee,
+  type TaskDefinition,
+  withRetention,
+} from '#machine'
 import { apiLimits, namePatterns } from '#proto'
 import type { ShardContext } from '#engine/api/request/context'
 import { checkLabels, checkMetadata } from '#engine/api/request/label-input'
@@ -67,8 +73,10 @@ export function parseTaskDefinition(task: WireTask, context: InputContext): Task
     }),
     spec: encodeSpec(content, more),
   }
-  return extra === undefined ? definition : { ...definition, extra }
+  const whole = extra === undefined ? definition : { ...definition, extra }
+  return task.retention ? withRetention(whole, definition.retentionMs) : whole
 }
+
 /** Checks the fields that overrides can replace, except for the target. */
 export function checkContent(task: WireTask, context: InputContext): void {
   const { violations: v, path } = context
@@ -200,6 +208,9 @@ export function parseCallbacks<Event extends string>(
       return event === undefined ? [] : [event]
     })
     const carrier = { queue, priority, labels, retention, target, contentType: 'application/json' }
+    // A callback holds a snapshot of its task, so the limit for dead letters must cover it too.
+    const ofFailure = owner.inheritedRetentions?.filter(({ state }) => state === 'FAILED') ?? []
+    if (ofFailure.length > 0) Object.assign(carrier, { inheritedRetentions: ofFailure })
     // A worker callback inherits a long timeout, since cleanup may take as long as the task did.
     const isLong = (durationMs(owner.attemptTimeout) ?? 0) > apiLimits.attemptTimeoutMsDefault
     if (target?.worker && isLong) Object.assign(carrier, { attemptTimeout: owner.attemptTimeout })

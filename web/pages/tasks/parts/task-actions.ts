@@ -123,13 +123,13 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
     h(
       Menu,
       { label: 'More' },
-      task.endTime === undefined
-        ? h(Action, {
-            ...action('cancel', 'Cancel task', 'Task cancelled.'),
-            isDangerous: true,
-            question: cancelQuestion(task),
-          })
-        : deleteAction(props),
+      (task.endTime === undefined || state === 'failed') &&
+        h(Action, {
+          ...action('cancel', 'Cancel task', 'Task cancelled.'),
+          isDangerous: true,
+          question: cancelQuestion(task),
+        }),
+      task.endTime !== undefined && deleteAction(props),
     ),
     form && h(Form, { ...form, close }),
   ]

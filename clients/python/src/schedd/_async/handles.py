@@ -97,11 +97,15 @@ class AsyncHandle[R]:
         return (await self._read()).state
 
     async def cancel(self) -> bool:
-        """Cancels the job. Returns False if it had already ended or no longer exists."""
+        """Cancels the job, even if it has failed, so that no redrive runs it.
+
+        Returns False if it had ended in another way or no longer exists.
+        """
         try:
             # The response to a cancellation does not say whether the task was already cancelled, so
             # read the task first.
-            if (await self._read()).end_time is not None:
+            task = await self._read()
+            if task.end_time is not None and task.state != "FAILED":
                 return False
             return (await self._client.tasks.cancel(self.id)).task.state == "CANCELLED"
         except SchedulerError as error:

@@ -197,7 +197,7 @@ class AsyncTasks:
         etag: str | None = None,
         request_id: str | None = None,
     ) -> TaskChange:
-        """Cancels the task, unless it has ended. No attempt starts after this call returns."""
+        """Cancels an unfinished task or a dead letter. No attempt starts after this returns."""
         body = {"reason": reason, "etag": etag}
         return decode(TaskChange, await self._post_action(task_id, "cancel", body, request_id))
 

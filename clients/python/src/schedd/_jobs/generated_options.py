@@ -59,8 +59,9 @@ class CallOnlyOptions(TypedDict, total=False):
     is chosen on creation, and `next_attempt_time` includes it."""
     retention: Duration
     """How long the task is kept after it has finished, from 1 minute to 366 days. The default is
-    the queue's retention. The minimum ensures that a request which is retried after a lost response
-    still finds the task."""
+    the queue's retention. If nobody has set one, it is unset: a FAILED task then stays, and any
+    other is kept for 7 days. The minimum ensures that a request which is retried after a lost
+    response still finds the task."""
     ordering_key: str
     """An optional key of at most 128 bytes. Tasks with the same ordering key in a queue run one at
     a time, in the order of `schedule_time` and then of creation. A task that is being retried holds

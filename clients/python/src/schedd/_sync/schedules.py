@@ -145,7 +145,7 @@ class Schedules:
         etag: str | None = None,
         request_id: str | None = None,
     ) -> None:
-        """Deletes the schedule. With `cancel_tasks`, its unfinished runs are cancelled too."""
+        """Deletes the schedule. `cancel_tasks` also cancels its unfinished and failed runs."""
         fields = {"cancelTasks": cancel_tasks, "allowMissing": allow_missing, "etag": etag}
         self._calls.write(self._path(schedule_id), fields, request_id, "DELETE")
 

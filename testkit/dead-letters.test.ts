@@ -1,0 +1,142 @@
+// Tests dead letters from a user's side. A failure means that failed work is lost while nobody has
+// set a limit, is kept despite one, or runs after it was cancelled.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { all, application, job, NonRetryableError } from '#sdk'
+import { app, dayMs, startRecordingCluster } from './testing/recorded-cluster.ts'
+
+const quiet = { log() {}, onError() {}, onHandlerError() {} }
+
+async function startShop(t: TestContext) {
+  const cluster = await startRecordingCluster(t, {
+    answer: () => new Response('', { status: 422 }),
+  })
+  const { client, schedd } = cluster
+  const provider = { isDown: true, charged: [] as string[] }
+  const charge = job('charge', {
+    queue: 'billing',
+    run(customer: string) {
+      if (provider.isDown) throw new NonRetryableError('the provider is down')
+      provider.charged.push(customer)
+    },
+  })
+  const bill = job('bill', {
+    queue: 'billing',
+    run: (customers: string[], { start }) => start(all(customers.map((one) => charge.with(one)))),
+  })
+  await schedd.work(application({ name: 'shop', jobs: [charge, bill] }), quiet)
+  const count = async () => (await client.countTasks({})).byState
+  const redriveAll = async (): Promise<void> => {
+    provider.isDown = false
+    await client.call('RedriveDeadLetters', { filter: {} })
+    await cluster.clock.advance('1m')
+  }
+  return { ...cluster, provider, charge, bill, count, redriveAll }
+}
+
+test("a dead letter stays, unless a user's retention covers it or a rerun settles it", async (t) => {
+  const { client, clock, charge, provider } = await startShop(t)
+  await client.queues.create({ queueId: 'private', retention: { maxAgeMs: 7 * dayMs } })
+  for (const id of ['kept', 'settled', 'written-back']) await charge.enqueue(id, { id, in: '1m' })
+  await charge.enqueue('own', { id: 'own', retention: '7d' })
+  await client.createTask({ taskId: 'queue', queue: 'private', webhook: app })
+  const { task } = await client.call('GetTask', { taskId: 'written-back', view: 'VIEW_FULL' })
+  await client.call('UpdateTask', { task, updateMask: { paths: ['retention'] } })
+  await clock.advance('1h')
+  provider.isDown = false
+  await client.call('RerunTask', { taskId: 'settled' })
+  await clock.advance('30d')
+  const { tasks } = await client.call('ListTasks', {})
+  assert.deepEqual(tasks.map((one) => one.taskId).sort(), ['kept', 'written-back'])
+  assert.equal((await client.getTask('kept')).expireTime, undefined)
+  await assert.rejects(charge.enqueue('again', { id: 'kept', ifExists: 'fail' }), /exists/)
+})
+
+test('a cancel by id ends a dead letter, its copy and its children, and tells nobody', async (t) => {
+  const { client, clock, charge, bill, provider, redriveAll, calls } = await startShop(t)
+  const callbacks = [{ events: ['DEAD_LETTER', 'CANCELLED'] as const, webhook: app }]
+  await client.createTask({ taskId: 'hook', webhook: app, callbacks })
+  for (const id of ['ada', 'bob']) await charge.enqueue(id, { id })
+  await bill.enqueue(['eve'], { id: 'bill' })
+  await clock.advance('1h')
+  await client.call('RerunTask', { taskId: 'ada' })
+  await clock.advance('1h')
+  const callCount = calls.length
+  assert.equal(await charge.handle('ada').cancel(), true)
+  assert.equal(await charge.handle('ada').cancel(), false)
+  await client.call('BatchCancelTasks', { taskIds: ['bill', 'hook'] })
+  await clock.advance('30d')
+  assert.equal(calls.length, callCount)
+  await redriveAll()
+  assert.deepEqual(provider.charged, ['bob'])
+})
+
+test('a bulk cancel ends only the dead letters that it names, and can be undone', async (t) => {
+  const { client, clock, charge, count } = await startShop(t)
+  await charge.enqueue('ada', { id: 'ada' })
+  await clock.advance('20d')
+  const { endTime } = await client.getTask('ada')
+  await client.call('BulkCancelTasks', { filter: { queues: ['billing'] } })
+  await clock.advance('1m')
+  assert.deepEqual(await count(), { FAILED: 1 })
+  await assert.rejects(client.queues.delete('billing'), /holds 1 dead letter; redrive/)
+  const filter = { states: ['TASK_STATE_FAILED' as const] }
+  const { operation } = await client.call('BulkCancelTasks', { filter })
+  await clock.advance('1d')
+  assert.deepEqual(await count(), { CANCELLED: 1 })
+  await client.call('UncancelTasks', { cancelledBy: operation?.operationId ?? '' })
+  await clock.advance('20d')
+  assert.deepEqual((await client.getTask('ada')).endTime, endTime)
+  await client.call('DeleteQueue', { queueId: 'billing', force: true })
+  await clock.advance('1m')
+  assert.deepEqual(await count(), { CANCELLED: 1 })
+})
+
+test('a deploy that removes a job, its schedule and its queue cancels no dead letter', async (t) => {
+  const { schedd, client, clock } = await startRecordingCluster(t)
+  const run = (): never => {
+    throw new NonRetryableError('broken')
+  }
+  const jobs = [job('stays', { run }), job('goes', { queue: 'old', cron: '0 1 * * *', run })]
+  const old = application({ name: 'shop', jobs })
+  old.use(client)
+  const running = await old.start(quiet)
+  await clock.advance('2h')
+  await running.stop()
+  await schedd.work(application({ name: 'shop', jobs: [job('stays', { run })] }), quiet)
+  await clock.advance('10d')
+  assert.deepEqual((await client.call('ListSchedules', {})).schedules, [])
+  assert.deepEqual((await client.countTasks({})).byState, { FAILED: 1 })
+})
+
+test('successes push out no dead letter, and a count limits each kind by itself', async (t) => {
+  let failuresLeft = 3
+  const answer = () => new Response('', { status: failuresLeft-- > 0 ? 422 : 200 })
+  const { client, clock } = await startRecordingCluster(t, { answer })
+  await client.queues.create({ queueId: 'mail', retention: { maxCount: 2 } })
+  for (let n = 0; n < 8; n += 1) {
+    await client.createTask({ queue: 'mail', webhook: app })
+    await clock.advance('2m')
+  }
+  failuresLeft = 3
+  const task = { webhook: app }
+  await client.schedules.create({ scheduleId: 's', cron: '0 3 * * *', retentionMaxCount: 2, task })
+  await clock.advance('6d')
+  await clock.advance('20m')
+  for (const filter of [{ queues: ['mail'] }, { scheduleId: 's' }])
+    assert.deepEqual((await client.countTasks(filter)).byState, { COMPLETED: 2, FAILED: 2 })
+})
+
+test("a quota's refusal names the dead letters that fill it", async (t) => {
+  const { client, clock, charge } = await startShop(t)
+  await charge.enqueue('x'.repeat(100))
+  await clock.advance('1h')
+  await client.namespaces.update('default', { quotas: { maxPayloadBytes: 50 } })
+  const task = { target: { webhook: { url: app } }, payload: new Uint8Array(60) }
+  await assert.rejects(
+    client.call('CreateTask', { task }, { deadlineMs: 500 }),
+    /includes 1 dead letter/,
+  )
+})
