@@ -158,6 +158,16 @@ function checkFate(
       return command.type === 'RetryTask' && command.key === before.key && isOk(entry, position)
     })
     assert.ok(asked, 'TASK-1: only a client starts a task anew')
+  } else if (before.state === 'FAILED' && task.state === 'CANCELLED') {
+    const keys = [before.key, ...(task.extra?.lineage?.keys ?? [])]
+    const asked = entry.batch.commands.some(
+      (command, position) =>
+        command.type === 'CancelTask' &&
+        command.endsDeadLetter === true &&
+        keys.includes(command.key) &&
+        isOk(entry, position),
+    )
+    assert.ok(asked, 'DEAD-2: only a cancel that asks for it ends a dead letter')
   } else if (hasEnded(before)) {
     const same = applyAllowedChanges(before, task)
     // It also learns of its copies, which changes neither its result nor its etag (RERUN-4).

@@ -79,7 +79,7 @@ export interface TaskStory {
   /** What each version showed. */
   readonly versions: Map<number, string>
   /** The first observation of each final state, keyed by the task's redrive count. */
-  readonly ends: Map<number, { readonly text: string; readonly version: number }>
+  readonly ends: Map<number, SeenEnd>
 }
 
 /** The pauses of a queue or of one of its concurrency keys. */
@@ -188,4 +188,11 @@ export function definitionsAt(story: TaskStory, sentMs: number, attempt: number)
     allowed.push(definition)
   }
   return allowed
+}
+
+export interface SeenEnd {
+  readonly text: string
+  readonly version: number
+  /** A dead letter that was cancelled has two ends (DEAD-2). This is the one that was seen later. */
+  other?: SeenEnd
 }

@@ -27,7 +27,8 @@ test('GROUP-3: a task does not succeed because a cancel has ended its children f
 })
 
 test('GROUP-3: a dead letter is not redriven while its children are swept', () => {
-  const shard = new Shard()
+  // From the next level on, the cancel of its parent ends the dead letter itself.
+  const shard = new Shard(16)
   shard.group([child('a'), child('b')])
   shard.start('a', [child('part')])
   shard.run('a', 'FAILED_PERMANENT')

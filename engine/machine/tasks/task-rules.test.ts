@@ -26,14 +26,15 @@ test('only FAILED leaves its end (TASK-1), and only the untried expire', () => {
   for (const from of states) {
     for (const to of states) {
       const isStep = isLegalTransition(from, to)
-      if (ended.includes(from)) assert.equal(isStep, from === 'FAILED' && to === 'PENDING')
+      if (ended.includes(from))
+        assert.equal(isStep, from === 'FAILED' && (to === 'PENDING' || to === 'CANCELLED'))
       // A task that started children is PENDING between its success and its end.
       // A late success takes the same steps from RETRYING (LEASE-9).
       if (to === 'COMPLETED') assert.equal(isStep, !ended.includes(from))
       if (to === 'FAILED') assert.equal(isStep, !ended.includes(from))
       // A task that workers have only given back unread is RETRYING, and still untried (JOB-4).
       if (to === 'EXPIRED') assert.equal(isStep, waiting.includes(from))
-      if (to === 'CANCELLED') assert.equal(isStep, !ended.includes(from))
+      if (to === 'CANCELLED') assert.equal(isStep, !ended.includes(from) || from === 'FAILED')
       if (to === 'PENDING') assert.equal(isStep, !ended.includes(from) || from === 'FAILED')
       if (!leased.includes(to)) continue
       // A claimed task may start running.

@@ -52,7 +52,7 @@ const pausePaths = ['state', 'pause', 'nextTimes', 'nextRunTime']
 const permissions: Record<Intent, { paths: readonly string[]; from: readonly string[] }> = {
   edit: { paths: [], from: [] },
   move: { paths: progressPaths, from: ['PENDING', 'READY', 'RETRYING', 'FAILED'] },
-  cancel: { paths: progressPaths, from: ['PENDING', 'READY', 'RETRYING'] },
+  cancel: { paths: progressPaths, from: ['PENDING', 'READY', 'RETRYING', 'FAILED'] },
   uncancel: { paths: progressPaths, from: ['CANCELLED'] },
   redrive: { paths: progressPaths, from: ['FAILED'] },
   rerun: { paths: progressPaths, from: ['FAILED'] },
@@ -82,6 +82,7 @@ function checkUpdate(step: Step, before: Entry, after: Entry, paths: readonly st
   const following = listFollowingPaths(step, before)
   const allowed = [
     ...following,
+    ...(isSettledBy(step, before.task) ? ['expireTime'] : []),
     ...(isNamed ? [...versionPaths, ...own, ...listEditedPaths(action, recordOf(before))] : []),
   ]
   const [was, is] = [flatten(recordOf(before)), flatten(recordOf(after))]
@@ -104,6 +105,15 @@ function checkUpdate(step: Step, before: Entry, after: Entry, paths: readonly st
   }
 }
 
+/** A dead letter begins to expire if the step has completed another task with the same work. */
+function isSettledBy({ changes }: Step, task: Task | undefined): boolean {
+  if (task === undefined || stateOf(task) !== 'FAILED') return false
+  return changes.some(
+    ({ after }) =>
+      after?.task && stateOf(after.task) === 'COMPLETED' && workOf(after.task) === workOf(task),
+  )
+}
+
 /** Lists the fields of a record that may change because it depends on a named task. */
 function listFollowingPaths(step: Step, { task, schedule }: Entry): string[] {
   const { action, before, changes } = step
@@ -116,7 +126,7 @@ function listFollowingPaths(step: Step, { task, schedule }: Entry): string[] {
   const named = listNamedTasks(step)
   const isCancelledAlong = (one: Task): boolean =>
     action.intent === 'cancel' &&
-    !one.endTime &&
+    (!one.endTime || stateOf(one) === 'FAILED') &&
     listAncestors(before, one).some((above) => named.includes(above))
   const follows = listAwaited(before, task).some(
     (one) => named.includes(one) || isCancelledAlong(one),
@@ -169,6 +179,9 @@ function checkCreation(step: Step, entry: Entry): void {
 
 function listEditedPaths({ edit }: Action, record: Task): string[] {
   const paths = [...flatten(edit.sets).keys(), ...(edit.displaces ?? [])]
+  // The default age of three days would cut a number of attempts short, so it goes.
+  if (paths.includes('retryPolicy.maxAttempts') && record.retryPolicy?.maxAge === '259200s')
+    paths.push('retryPolicy.maxAge')
   // A task that trades its list of waits for a backoff gets the defaults for the rest of that.
   const getsBackoff = record.retryPolicy?.waits && paths.includes('retryPolicy.waits')
   return getsBackoff ? [...paths, ...backoffPaths] : paths

@@ -17,6 +17,11 @@ const mayDiffer: readonly MayDiffer[] = [
     reason: 'of the last seconds',
   },
   { place: /\.(writesPerSecond|dispatchesPerSecond)$/, reason: 'of the last seconds' },
+  {
+    place: /\.retention$/,
+    was: /^"604800s"$/,
+    reason: 'tasks had shown the default retention as if somebody had set it',
+  },
   { place: /\.currentRateLimit$/, reason: 'grows slowly after a start' },
   { place: /\.tzdataVersion$/, reason: 'of the Node that runs' },
   { place: /\.lastUsedTime$/, reason: 'asking with a key is using it' },

@@ -56,7 +56,10 @@ export class CallbackChecker {
       { length: redrives },
       (_, i) => `TASK_STATE_FAILED after ${i} redrive(s)`,
     )
-    if (record.endedAtMs > 0) owed.push(`TASK_STATE_${record.state} after ${redrives} redrive(s)`)
+    // A dead letter has told of its failure, so its cancel must tell of nothing (DEAD-2).
+    const hadFailed = heard.includes(`TASK_STATE_FAILED after ${redrives} redrive(s)`)
+    const end = record.state === 'CANCELLED' && hadFailed ? 'FAILED' : record.state
+    if (record.endedAtMs > 0) owed.push(`TASK_STATE_${end} after ${redrives} redrive(s)`)
     const missing = owed.find((text) => !heard.includes(text))
     if (missing !== undefined) return `${story.key} has not told of ${missing}`
     const extra = heard.find((text) => !owed.includes(text))

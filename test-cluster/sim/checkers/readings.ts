@@ -2,7 +2,7 @@
 // version has one content, a final state changes only through a redrive, deleted tasks stay
 // deleted, and lists and counts are complete. task-register.ts checks the order of writes.
 
-import type { History, TaskStory } from '../history.ts'
+import type { History, SeenEnd, TaskStory } from '../history.ts'
 import { isEnd, type WireTask } from '../workload/wire.ts'
 import type { Violated } from './raft-log.ts'
 
@@ -111,11 +111,16 @@ export class ReadingChecker {
     // A late success gives a dead letter a new version, so that a redrive with an older etag fails
     // (`recordLateSuccess`). Each attempt can do that once. Other ended tasks keep their version.
     const lateSuccessesMax = state === 'TASK_STATE_FAILED' ? attemptCount : 0
-    if (known !== undefined && Math.abs(version - known.version) > lateSuccessesMax) {
-      this.violated(`${key} ended twice: at versions ${known.version} and ${version}`)
+    if (known === undefined) return void ends.set(redriveCount, { text, version })
+    if (isCancelOfDeadLetter(story, [known, { text, version }])) {
+      this.history.saw('dead letter cancelled')
+      known.other ??= { text, version }
     }
-    if (known === undefined) ends.set(redriveCount, { text, version })
-    else if (known.text !== text) this.violated(`${key} ended twice: ${known.text}; ${text}`)
+    const same = known.other?.text === text ? known.other : known
+    if (Math.abs(version - same.version) > lateSuccessesMax) {
+      this.violated(`${key} ended twice: at versions ${same.version} and ${version}`)
+    }
+    if (same.text !== text) this.violated(`${key} ended twice: ${same.text}; ${text}`)
     else this.history.saw('same end')
   }
 
@@ -190,4 +195,12 @@ export class ReadingChecker {
       return !writes.some(({ type, outcome }) => type === 'delete' && outcome !== 'refused')
     })
   }
+}
+
+/** Stale reads may show the two ends in either order, but the failure has the lower version. */
+function isCancelOfDeadLetter({ writes }: TaskStory, ends: readonly SeenEnd[]): boolean {
+  const [first, second] = ends.toSorted((a, b) => a.version - b.version)
+  if (!first?.text.startsWith('TASK_STATE_FAILED')) return false
+  if (!second?.text.startsWith('TASK_STATE_CANCELLED')) return false
+  return writes.some(({ type, outcome }) => /cancel|purge/.test(type) && outcome !== 'refused')
 }
