@@ -94,6 +94,18 @@ test('a bulk cancel ends only the dead letters that it names, and can be undone'
   assert.deepEqual(await count(), { CANCELLED: 1 })
 })
 
+test('cancelRuns ends failed runs, even of a schedule that is gone', async (t) => {
+  const { client, clock, charge, provider, redriveAll } = await startShop(t)
+  for (const id of ['ada', 'bob', 'eve']) await charge.schedule(id, { cron: '0 1 * * *' }, id)
+  await clock.advance('2h')
+  for (const id of ['bob', 'eve']) await charge.unschedule(id)
+  for (const id of ['ada', 'eve']) await charge.unschedule(id, { cancelRuns: true })
+  await clock.advance('30d')
+  assert.equal((await client.countTasks({})).count, 1)
+  await redriveAll()
+  assert.deepEqual(provider.charged, ['bob'])
+})
+
 test('a deploy that removes a job, its schedule and its queue cancels no dead letter', async (t) => {
   const { schedd, client, clock } = await startRecordingCluster(t)
   const run = (): never => {

@@ -17,7 +17,7 @@ import {
   writeSchedule,
 } from './schedule-calls.ts'
 import { unnamedMemoryMs } from '../tasks/task-actions.ts'
-import { cancelUnlistedRuns } from './unlisted-runs.ts'
+import { cancelFailedRuns, cancelUnlistedRuns } from './unlisted-runs.ts'
 import { createSchedule } from './schedule-creation.ts'
 import { assertNoOtherOwner } from './schedule-owner.ts'
 import { readInFlightAttempt, updateSchedule } from './schedule-update.ts'
@@ -54,6 +54,11 @@ async function deleteSchedule(
   if (jobId === '' && jobQueue !== '') v.add('job_queue', 'is only for a call that has a job_id')
   v.check()
   const needsRead = request.cancelTasks || jobId !== ''
+  // A deploy cancels the runs that no code can take any more, but leaves dead letters to a person.
+  const endsDeadLetters = request.cancelTasks && call.isApplied !== true
+  const runs = { key: name.key, handler: jobId }
+  const cancelFailed = async (): Promise<number> =>
+    endsDeadLetters ? await cancelFailedRuns(context, runs, deadlineOf(context, call)) : 0
   for (let tries = 1; ; tries += 1) {
     const before = needsRead ? (await tryReadSchedule(context, name, call))?.schedule : undefined
     if (jobId !== '' && before !== undefined)
@@ -64,13 +69,14 @@ async function deleteSchedule(
     if (lostRace && tries < deleteTriesMax) continue
     const isMissing = isRefused(written.outcome, 'SCHEDULE_NOT_FOUND')
     if (isMissing && request.allowMissing)
-      return { cancelledCount: 0, inFlightAttempt: null, runningTaskIds: [] }
+      return { cancelledCount: await cancelFailed(), inFlightAttempt: null, runningTaskIds: [] }
     const { changedCount = 0, runningTasks = [] } = requireAccepted(written)
     let cancelledCount = changedCount
     if (request.cancelTasks && before !== undefined) {
       const deadlineMs = deadlineOf(context, call)
       cancelledCount += await afterWrite(cancelUnlistedRuns(context, before, deadlineMs))
     }
+    cancelledCount += await afterWrite(cancelFailed())
     const inFlightAttempt = await readInFlightAttempt(context, written, call)
     return { cancelledCount, inFlightAttempt, runningTaskIds: runningTasks.map(idOf) }
   }
