@@ -149,6 +149,6 @@ test("a quota's refusal names the dead letters that fill it", async (t) => {
   const task = { target: { webhook: { url: app } }, payload: new Uint8Array(60) }
   await assert.rejects(
     client.call('CreateTask', { task }, { deadlineMs: 500 }),
-    /includes 1 dead letter/,
+    /includes its dead letters \(1\)/,
   )
 })

@@ -9,7 +9,6 @@
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { joinKey } from '#machine'
-import { formatCount } from '#engine/api/problems/problem'
 import type { CallContext, ResourceContext } from '#engine/api/request/context'
 import { assertDiskHasRoom, claimDiskRoom } from '#engine/api/request/disk-admission'
 import type { UsageReader } from './usage-reader.ts'
@@ -193,7 +192,7 @@ function quotaExceededError(
   // Unlike other finished tasks, dead letters may never make room by themselves.
   const message =
     limit === 'max_payload_bytes' && deadLetters > 0
-      ? `${problem}; that includes ${formatCount(deadLetters, 'dead letter')}: redrive them, or ` +
+      ? `${problem}; that includes its dead letters (${deadLetters}): redrive them, or ` +
         'delete them with "schedctl dlq purge"'
       : problem
   const metadata = { limit, used: String(used), max: String(max), namespace, queue }
