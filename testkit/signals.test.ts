@@ -118,18 +118,23 @@ test('of the newest waits, the summary and the test kit use the one that ends fi
   assert.equal(clock.now().getTime(), startMs + 61 * 60_000)
 })
 
-test('a later time for a waiting job warns, and the present undoes it', async (t) => {
+test('a job cannot be postponed while that would hold back a signal', async (t) => {
   const review = defineReview()
   const { clock, client } = await working(t, review)
-  const handle = await review.enqueue('')
-  const move = async (seconds: number) =>
-    listCodes(await client.call('RescheduleTask', { taskId: handle.id, delay: { seconds } }))
+  const handle = await review.enqueue('', { in: '1h' })
+  const move = (seconds: number) =>
+    client.call('RescheduleTask', { taskId: handle.id, delay: { seconds } })
+  await move(30)
   await clock.advance('1m')
-  assert.deepEqual(await move(864_000), ['TIMEOUT_STAYS'])
+  const refusal = { code: 'STEP_REFUSED', message: /delay would hold back the signal "approval"/ }
+  await assert.rejects(move(864_000), refusal)
   const task = { taskId: handle.id, delay: { seconds: 86_400 } }
-  assert.deepEqual(listCodes(await client.call('UpdateTask', { task })), ['TIMEOUT_STAYS'])
+  await assert.rejects(client.call('UpdateTask', { task }), refusal)
+  await client.queues.pause('default')
   await handle.signal('approval', ada)
-  assert.deepEqual(await move(0), [])
+  await assert.rejects(move(864_000), refusal)
+  await move(0)
+  await client.queues.resume('default')
   await clock.advance('1s')
   assert.equal(await handle.result({ timeout: 0 }), 'ada')
 })

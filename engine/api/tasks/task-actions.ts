@@ -20,7 +20,7 @@ import {
   buildWriteRequest,
 } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { warnOfHeldSignals } from './calls/signal-warnings.ts'
+import { isPostponement, refuseHeldSignals } from './calls/held-signals.ts'
 import { redriveById } from './redrive-call.ts'
 import { familyPrefix } from './groups/child-id.ts'
 import { waitersFirst } from './groups/family-order.ts'
@@ -52,15 +52,19 @@ const tasksPerCallMax = 100
 
 export const taskActionMethods: Methods<'TaskService', TaskContext> = {
   async RescheduleTask(context, request, call) {
-    const { v, base, submit } = beginAction(context, 'reschedule', request, call)
+    const { v, name, base, submit } = beginAction(context, 'reschedule', request, call)
     if (request.scheduleTime === null && request.delay === null) {
       v.add('schedule_time', 'is required: give schedule_time or delay')
     }
     const fireAtMs = parseDueTime(request, { violations: v, path: '', ...readRequestTime(context) })
+    v.check()
+    if (isPostponement(fireAtMs, context.clock.wallMs())) {
+      const [task] = (await readShard(context, name.shard, { tasks: [name.key] }, call)).tasks
+      const field = request.delay === null ? 'schedule_time' : 'delay'
+      if (task !== undefined) refuseHeldSignals(field, task, context.clock.wallMs())
+    }
     const written = await submit({ type: 'RescheduleTask', ...base, fireAtMs })
-    const field = request.delay === null ? 'schedule_time' : 'delay'
-    const warnings = warnOfHeldSignals(field, written.task, context.clock.wallMs())
-    return { ...buildChangeReply(written), warnings }
+    return { ...buildChangeReply(written), warnings: [] }
   },
 
   async RunTask(context, request, call) {
@@ -180,7 +184,7 @@ function beginAction(
     context.quotas.admitChanges(name.namespace)
     return writeTask(context, name, command, call)
   }
-  return { v, base: { key: name.key, ...guards }, submit }
+  return { v, name, base: { key: name.key, ...guards }, submit }
 }
 
 function cancelResult(

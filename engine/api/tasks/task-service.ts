@@ -40,11 +40,8 @@ import {
   updateTriesMax,
   writeTask,
 } from './calls/task-calls.ts'
-import {
-  warnOfDroppedSignals,
-  warnOfHeldSignals,
-  warnOfReplacedSignals,
-} from './calls/signal-warnings.ts'
+import { warnOfDroppedSignals, warnOfReplacedSignals } from './calls/signal-warnings.ts'
+import { isPostponement, refuseHeldSignals } from './calls/held-signals.ts'
 import {
   assertNotDraining,
   checkReferences,
@@ -226,10 +223,10 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       const { cause, collected } = read.task.extra ?? {}
       warnings.push(...sqsWarnings('task.', spec, (cause ?? collected) !== undefined))
       if (renewsKey) warnings.push(...warnOfDroppedSignals('new_idempotency_key', read.task))
-      if (definition.fireAtMs !== current.fireAtMs) {
-        const moved = { ...read.task, definition }
-        warnings.push(...warnOfHeldSignals('task.schedule_time', moved, context.clock.wallMs()))
-      }
+      const [{ fireAtMs }, nowMs] = [definition, context.clock.wallMs()]
+      // A new key drops the job's steps, and with them its waits.
+      if (fireAtMs !== current.fireAtMs && isPostponement(fireAtMs, nowMs) && !renewsKey)
+        refuseHeldSignals(changes.delay ? 'task.delay' : 'task.schedule_time', read.task, nowMs)
       if (request.validateOnly) return { task: null, inFlightAttempt: null, warnings }
       await context.quotas.admitPayload(namespace, readPayloadLength(spec) - payloadBytes, call)
       const expectedVersion = etag ?? read.task.version

@@ -37,6 +37,8 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
         'a job with the default timeout is no longer retried beside its handler',
       'a step warns once for each job of options that it does not know, and goes on':
         'a new step now refuses an option that it does not know',
+      'a later time for a waiting job warns, and the present undoes it':
+        'a job that waits for a signal can no longer be postponed',
       "tasks that are named after runs are neither listed nor removed with their schedule's runs":
         'the list of occurrences now also has the runs whose records are gone',
     },

@@ -1,15 +1,8 @@
 // Warns the callers whose signal will not have its effect, and those whose request drops a job's
-// signals or holds them back.
+// signals.
 
 import type { Warning } from '#engine/api/request/warnings'
-import {
-  dueAtMs,
-  hasReceivedSignals,
-  idOf,
-  type LateSignalCause,
-  listWaitingSteps,
-  type TaskRecord,
-} from '#machine'
+import { hasReceivedSignals, idOf, type LateSignalCause, type TaskRecord } from '#machine'
 
 const code = 'SIGNALS_DROPPED'
 
@@ -71,23 +64,4 @@ export function warnOfWaitingChild(
     `the signal is kept for ${idOf(key)} itself, and does not reach its child ` +
     `${idOf(childKey)}, which ${verb} one of this name; send it to that id`
   return { code: 'SIGNAL_NOT_PASSED_ON', field: 'task_id', message }
-}
-
-/** Warns that a later due time gives a wait no more time. `task` has its new definition. */
-export function warnOfHeldSignals(
-  field: string,
-  task: TaskRecord | undefined,
-  nowMs: number,
-): Warning[] {
-  if (task === undefined || dueAtMs(task.definition) <= nowMs) return []
-  const waits = listWaitingSteps(task).filter(({ kind }) => kind === 'SIGNAL')
-  const [first] = waits.sort((a, b) => a.endedAtMs - b.endedAtMs)
-  if (first === undefined) return []
-  const [timeout, due] = [first.endedAtMs, dueAtMs(task.definition)].map((ms) =>
-    new Date(ms).toISOString(),
-  )
-  const message =
-    `the wait for the signal ${JSON.stringify(first.name)} keeps its timeout of ${timeout}, and ` +
-    `a signal that comes in time now waits until ${due}; reschedule the job to now to undo that`
-  return [{ code: 'TIMEOUT_STAYS', field, message }]
 }
