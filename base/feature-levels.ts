@@ -161,6 +161,8 @@ export const rulesSince = {
   backfillsWaitForRoom: 16,
   /** A schedule keeps the outcome of each run whose record is removed (OUTCOME-1). */
   schedulesRememberOccurrences: 17,
+  /** A step's start, which is computed from its duration, never precedes its attempt. */
+  stepsStartInTheirAttempts: 17,
   /** A job whose process has died may have begun a step, so its timeouts stay (SIGNAL-4). */
   crashesMayHideSteps: 17,
   /** The first lost lease is free even if the task ran alone, or on a node (ATTEMPT-8). */

@@ -51,7 +51,7 @@ export function saveStep(state: State, { key, token, step, child }: SaveStep): O
   if (added?.ok === false) return added
   // The old cluster may have begun the same sleep earlier, and have gone past it (RESTORED-4).
   markIfMayHaveRunBeforeRestore(state, task)
-  const saved = { ...mergeReport(before, step), token }
+  const saved = { ...mergeReport(before, fitStartToAttempt(state, step, task.lease)), token }
   const steps = placeBySequence(putSteps(task.extra?.steps ?? noSteps, [saved]))
   const renewed = countForgivenAttempts(task, steps, token)
   if (step.state === 'RETRYING') {
@@ -135,6 +135,18 @@ export function findStepFault(task: TaskRecord, step: StepReport): StepFault | u
   // The result may take the place of a late one.
   const addedBytes = step.result.length - (before?.result.length ?? 0)
   return hasRoomForResult(task, addedBytes) ? undefined : 'RESULTS_TOO_LARGE'
+}
+
+/**
+ * A step's start is the cluster's time minus the duration that its worker has measured. A test clock
+ * stands still meanwhile, so a slow step would seem to have begun before all earlier ones.
+ */
+function fitStartToAttempt(state: State, step: StepReport, { grantedAtMs }: Lease): StepReport {
+  if (!isRuleActive(state, 'stepsStartInTheirAttempts')) return step
+  const earliestMs = Math.min(grantedAtMs, step.endedAtMs)
+  return step.kind === 'RUN' && step.startedAtMs < earliestMs
+    ? { ...step, startedAtMs: earliestMs }
+    : step
 }
 
 /** Combines a report with what the step's earlier attempts have left. */
