@@ -129,7 +129,9 @@ async function endAttempt(
   if (touched.task === undefined) throw notFound(held.key)
   if (!touched.isGood) throw staleLeaseError(held, touched.task)
   const { task, clockMs } = touched
-  return { task: taskToWire(task, { shard: held.shard, clockMs, full: false }) }
+  return {
+    task: taskToWire(task, { shard: held.shard, clockMs, full: false, isForReceiver: true }),
+  }
 }
 
 export function parseLeaseReference(

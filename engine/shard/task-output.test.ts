@@ -1,5 +1,5 @@
-// Tests which parts of a task are shown to whom. A failure means that a token in a header leaks to
-// a worker or to another request's receiver.
+// Tests which parts of a task are shown to whom. A failure means that a token in a header or URL
+// leaks to a worker or to another request's receiver.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -15,7 +15,7 @@ const codec = apiCodec('Task')
 
 function taskWith(target: object): TaskRecord {
   const headers = { authorization: 'hush-hush' }
-  const callback = { webhook: { url: 'https://b.test/', headers } }
+  const callback = { webhook: { url: 'https://b.test/?sig=hush-hush', headers } }
   const given = { target, payload: Buffer.from('p'), metadata: { note: 'told' } }
   const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target: callback, includePayload: true }]
   const wire = codec.decode(codec.encode({ ...given, callbacks } as never))
@@ -41,14 +41,16 @@ function taskWith(target: object): TaskRecord {
   }
 }
 
-test('headers reach the request that they are for, and callers that may edit the task', () => {
-  const webhook = { url: 'https://a.test/', headers: { authorization: 'hush-hush' } }
+test('secrets reach the request that they are for, and callers that may edit the task', () => {
+  const webhook = { url: 'https://a.test/?n=7&token=hush-hush', headers: { cookie: 'hush-hush' } }
   const sent = taskWith({ webhook })
   const view = { shard: 1, clockMs: 0 }
   const timesTold = (told: object | string): number =>
     JSON.stringify(told).split('hush-hush').length - 1
-  assert.equal(timesTold(taskToWire(sent, { ...view, full: true })), 2, 'its own, and the callback')
-  assert.equal(timesTold(taskToWire(sent, { ...view, full: false })), 0, 'who reports by token')
+  assert.equal(timesTold(taskToWire(sent, { ...view, full: true })), 4, 'its own, and the callback')
+  assert.equal(timesTold(taskToWire(sent, { ...view, full: false })), 2, 'a list has the URLs')
+  const reported = taskToWire(sent, { ...view, full: false, isForReceiver: true })
+  assert.equal(timesTold(reported), 0, 'who reports by token')
 
   const pulled = buildAssignment(taskWith({ worker: { handler: 'x' } }), 1, 0)
   assert.equal(timesTold(pulled), 0, 'a worker')
@@ -59,6 +61,7 @@ test('headers reach the request that they are for, and callers that may edit the
   const event = Buffer.from(resolvePayload(carrier, new Uint8Array(0), 1)).toString()
   assert.equal(timesTold(event), 0, 'the receiver of a callback')
   assert.match(event, /"note":"told"/)
+  assert.match(event, /\?n=7&token=\(hidden\)/)
 })
 
 // If this broke, investigating a worker's failure would require that worker's own log.

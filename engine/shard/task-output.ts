@@ -1,5 +1,6 @@
 // Converts task and attempt records to the messages of the public API, and to callback payloads.
 
+import { hideSecretParameters } from '#engine/kernel/secret-names'
 import { withoutInputForm } from '#engine/kernel/input-form'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
@@ -59,7 +60,8 @@ export interface TaskView {
   /** True for the FULL view. The BASIC view leaves out the payload, headers and result. */
   readonly full: boolean
   /**
-   * The reader is a worker or callback receiver, and must not see headers: they may hold tokens.
+   * The reader is a worker or callback receiver, and must see neither headers nor the secrets in a
+   * URL's query.
    */
   readonly isForReceiver?: boolean
 }
@@ -72,13 +74,12 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
   const first = task.attempts[0]
   const success = task.state === 'COMPLETED' ? findDecidingAttempt(task) : undefined
   const expiresMs = task.endedAtMs > 0 ? retainedUntilMs(task) : neverMs
-  const showsHeaders = view.full && view.isForReceiver !== true
   return {
     ...spec,
     namespace,
     taskId: id,
     queue: definition.queue,
-    target: targetToWire(spec.target, showsHeaders),
+    target: targetToWire(spec.target, view),
     payload: view.full ? resolvePayload(task, spec.payload, view.shard) : noBytes,
     contentType: withoutInputForm(spec.contentType),
     scheduleTime: toTimestamp(definition.fireAtMs),
@@ -93,7 +94,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     retention: hasDefaultRetention(definition) ? null : toDuration(definition.retentionMs),
     callbacks: spec.callbacks.map((callback) => ({
       ...callback,
-      target: targetToWire(callback.target, showsHeaders),
+      target: targetToWire(callback.target, view),
     })),
     state: `TASK_STATE_${visibleState(task, view.clockMs)}`,
     etag: formatEtag(task.version),
@@ -199,10 +200,17 @@ function skipReasonToWire(reason: SkipReason = 'NONE'): Task['skipReason'] {
 
 const noBytes = new Uint8Array(0)
 
-function targetToWire(target: Task['target'], showsHeaders: boolean): Task['target'] {
-  if (target === null || showsHeaders) return target
+function targetToWire(
+  target: Task['target'],
+  view: Pick<TaskView, 'full' | 'isForReceiver'>,
+): Task['target'] {
+  if (target === null || (view.full && view.isForReceiver !== true)) return target
   const { webhook, queue } = target
-  if (webhook) return { ...target, webhook: { ...webhook, headers: {} } }
+  if (webhook) {
+    // One receiver must not learn the token of another, such as a chat that is told of a failure.
+    const url = view.isForReceiver ? hideSecretParameters(webhook.url, '(hidden)') : webhook.url
+    return { ...target, webhook: { ...webhook, url, headers: {} } }
+  }
   return queue ? { ...target, queue: { ...queue, headers: {} } } : target
 }
 
@@ -335,7 +343,8 @@ export function attemptToWire(
     leaseToken: String(attempt.token),
     dueTime: toTimestamp(findAttemptDueMs(task, attempt)),
     target:
-      earlierTargetToWire(attempt) ?? targetToWire(specToWire(task.definition.spec).target, false),
+      earlierTargetToWire(attempt) ??
+      targetToWire(specToWire(task.definition.spec).target, { full: false }),
     payloadReplaceTime: toTimestamp(attempt.payloadReplacedAtMs ?? 0),
     idempotencyKey: formatIdempotencyKey(task, attempt.earlierKeyIndex),
     grantTime: toTimestamp(details?.grantedAtMs ?? 0),
