@@ -93,10 +93,12 @@ function withJson(request: object): RequestInit {
 }
 
 /** Returns an action that calls a custom method, such as `…:pause`, and yields `notice`. */
-export const invoke = (at: string, notice: string) => async (): Promise<string> => {
-  await post(at, { requestId: newRequestId() })
-  return notice
-}
+export const invoke =
+  (at: string, notice: string, fields: object = {}) =>
+  async (): Promise<string> => {
+    await post(at, { requestId: newRequestId(), ...fields })
+    return notice
+  }
 
 export async function remove(at: string, query: Query = {}): Promise<void> {
   await call('DELETE', at + formatQueryString(query), {})

@@ -135,6 +135,8 @@ test('the overview and the chips count snoozed tasks apart, and select them', as
   const toggle = (name: RegExp): Promise<void> => page.getByRole('button', { name }).click()
   await page.goto(`/#/${namespace}/overview`)
   await page.getByRole('link', { name: /retrying\s*1\s*and 2 snoozed or sleeping/i }).click()
+  await awaitRows('failing')
+  await toggle(/^snoozed or sleeping\s*2$/i)
   await awaitRows('failing', 'polling', 'napping')
   await toggle(/^retrying\s*1$/i)
   await awaitRows('polling', 'napping')
@@ -220,6 +222,9 @@ test('a dead letter that succeeded too late is marked, and a retry asks first', 
   await page.getByRole('button', { name: 'Retry a', exact: true }).click()
   await page.getByText('A retry repeats its work.').waitFor()
   assert.equal((await client.getTask('a')).state, 'FAILED')
+  await page.getByRole('dialog').getByRole('button', { name: 'Retry a' }).click()
+  await page.getByRole('cell').getByText('succeeded too late').waitFor({ state: 'detached' })
+  assert.equal((await client.getTask('a')).redriveCount, 1)
 })
 
 test('the dashboard and schedctl show the log and progress during and after an attempt', async (t) => {

@@ -182,6 +182,7 @@ type Row = Task & {
   readonly isSettled: boolean
   readonly hasCallerMovedOn: boolean
   readonly mayHaveCompensated: boolean
+  readonly isOutcomeForgotten: boolean
 }
 
 const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Row[] | undefined =>
@@ -190,7 +191,8 @@ const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Row[] | u
     hasSucceededLate: lateSuccessTime !== undefined,
     isSuperseded: supersededBy !== undefined,
     isSettled: settled === true,
-    hasCallerMovedOn: letter.callerMovedOn === true,
+    hasCallerMovedOn: letter.callerMovedOn === true || letter.hazard?.code === 'CALLER_COMPENSATED',
+    isOutcomeForgotten: letter.hazard?.code === 'OUTCOME_FORGOTTEN',
     mayHaveCompensated: letter.mayHaveCompensated === true,
   }))
 
@@ -253,6 +255,7 @@ function buildColumns(route: Route): Column<Row>[] {
         isSuperseded && noteLine(isSettled ? 'settled by a rerun' : 'taken over by a rerun'),
         row.hasCallerMovedOn && noteLine('its caller has moved on'),
         row.mayHaveCompensated && noteLine('may have compensated'),
+        row.isOutcomeForgotten && noteLine('may have succeeded'),
       ],
     },
   ]
@@ -266,10 +269,16 @@ function retryColumn({ route, session }: PageProps, after: () => Promise<void>):
     if (isDependent && session.mayCall(retry.all.method, namespace)) {
       return h(RetryMembers, { route, name: `Retry members of ${id}`, of: { task: row }, after })
     }
-    // Use the same API call as the task's page, so that both buttons require the same role.
-    const act = invoke(path`/v1/namespaces/${namespace}/tasks/${id}:retry`, `Retrying ${id}.`)
-    const command = schedctl('task retry', [id], { namespace })
     const question = describeRepeat(row)
+    // Whoever confirms the warning forces the retry, which the server would refuse.
+    const forced = question === undefined ? {} : { force: true }
+    // Use the same API call as the task's page, so that both buttons require the same role.
+    const act = invoke(
+      path`/v1/namespaces/${namespace}/tasks/${id}:retry`,
+      `Retrying ${id}.`,
+      forced,
+    )
+    const command = schedctl('task retry', [id], { namespace, ...forced })
     const warning = question !== undefined && { question }
     return h(Action, { label: 'Retry', name: `Retry ${id}`, command, after, act, ...warning })
   }
