@@ -34,7 +34,7 @@ export async function takeParallelSteps(address: string): Promise<void> {
   await compensates.send('saveStep', { name: 'refund', result: 'true' })
   await compensates.send('saveStep', { name: 'ship', uncaught: true })
   await compensates.report('fail', { failed: { ...declined, permanent: true } })
-  await ask(address, `POST ${level15Home}/deadLetters/compensates:redrive`)
+  await ask(address, `POST ${level15Home}/deadLetters/compensates:redrive`, { force: true })
 
   // The attempt ends while the function of a step is running.
   const reports = await startJob(address, 'reports', level15Home)
