@@ -42,7 +42,7 @@ export class StepGuard {
 
   /** Returns whether an earlier pass had begun an unclaimed wait before it saw this outcome. */
   hasUnclaimedWaitBefore(position: number): boolean {
-    return this.#unclaimed.values().some((own) => own <= position)
+    return [...this.#unclaimed.values()].some((own) => own <= position)
   }
 
   /** Returns whether the step is one of the required waits. */
