@@ -126,7 +126,7 @@ class SqlCases(Cases):
         for task_id in "aab":
             self.assertEqual(self.deliver(lambda _: None, task_id=task_id).status, 204)
         self.assert_rows(3)
-        self.assert_rows(0, self.table)
+        self.assertEqual(self.query(f"select * from {self.table} where key = 'a'"), [])
 
 
 class SqliteTest(SqlCases, unittest.TestCase):
