@@ -3,6 +3,7 @@
 
 import { guardCallback } from '../base/callbacks.ts'
 import { readProperty } from '../base/thrown-values.ts'
+import { isSerializationFailure } from '../receiver/postgres-client.ts'
 import { NonRetryableError, RetryAfter, Snooze, UnretriedError } from '../worker/worker-outcomes.ts'
 import { isCausedBy } from '../worker/worker-attempt.ts'
 import { findWatch } from '../worker/worker-signal.ts'
@@ -56,6 +57,10 @@ export function applyRetryOn(
   // A handler that was told to stop may throw anything, which says nothing about the job.
   if (isVerdict || findWatch(context).signal.aborted) return thrown
   if (isCausedBy(thrown, context.stopping.reason)) return thrown
+  // The transaction of `once` has lost against a concurrent one, which is no fault of the job.
+  if (readProperty(context, 'transaction') !== undefined && isSerializationFailure(thrown)) {
+    return thrown
+  }
   // An async function's promise is passed on, so that the guard sees it reject.
   const mayRetry = (error: unknown): unknown =>
     (typeof retryOn === 'function' ? retryOn(error) : isNamed(retryOn, error)) || false

@@ -3,14 +3,19 @@
 import { activeTraceContext } from '../base/tracing.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { checkLimits, serializeOutboxTask } from './outbox-rows.ts'
-import { checkedTable, migrationLock, type PostgresClient } from '../receiver/postgres-client.ts'
+import {
+  buildIndexSql,
+  checkedTable,
+  migrationLock,
+  type PostgresClient,
+} from '../receiver/postgres-client.ts'
 import { wireTaskOf } from '../tasks/task-codec.ts'
 
 export const outboxTableDefault = 'schedd_outbox'
 
 /**
- * Returns the SQL that creates the outbox table and its index. Run it once, for example as a
- * migration.
+ * Returns the SQL that creates the outbox table and its index. It is safe to run at every start,
+ * because it locks nothing that exists.
  */
 export function outboxSchema(table: string = outboxTableDefault): string {
   const name = checkedTable(table)
@@ -24,8 +29,7 @@ create table if not exists ${name} (
   -- Why the cluster will not take it. Set to null to try it again.
   refused text
 );
-create index if not exists ${name.replaceAll('.', '_')}_waiting on ${name} (id)
-  where refused is null;
+${buildIndexSql(name, 'waiting', '(id) where refused is null')}
 `
 }
 

@@ -1,4 +1,7 @@
-// The part of a PostgreSQL client (`pg` or compatible) that the SDK needs.
+// The part of a PostgreSQL client (`pg` or compatible) that the SDK needs, and what the dedupe
+// store and the outbox both have to know about PostgreSQL.
+
+import { readProperty } from '../base/thrown-values.ts'
 
 export interface PostgresClient {
   query(text: string, values?: unknown[]): Promise<{ readonly rows: unknown[] }>
@@ -45,3 +48,31 @@ export function checkedTable(table: string): string {
  */
 export const migrationLock = (table: string): string =>
   `select pg_advisory_xact_lock(hashtext('${table}'));`
+
+/**
+ * Returns SQL that creates an index if the table lacks it. `create index if not exists` alone would
+ * lock the table before it looks, so it would wait for every open transaction that has written
+ * there, and all later writers would wait behind it.
+ */
+export function buildIndexSql(table: string, suffix: string, definition: string): string {
+  const index = `${table.replaceAll('.', '_')}_${suffix}`
+  return `do $$ begin if not exists (select from pg_index join pg_class on oid = indexrelid
+  where indrelid = '${table}'::regclass and relname = '${index}')
+then create index if not exists ${index} on ${table} ${definition}; end if; end $$;`
+}
+
+/** Limits the search through an error's causes, which may be circular. */
+const causesMax = 5
+
+/**
+ * Whether a transaction has failed only because of a concurrent one. Query builders wrap the
+ * driver's error, so its causes count too.
+ */
+export function isSerializationFailure(thrown: unknown): boolean {
+  let error = thrown
+  for (let depth = 0; depth <= causesMax && error != null; depth += 1) {
+    if (readProperty(error, 'code') === '40001') return true
+    error = readProperty(error, 'cause')
+  }
+  return false
+}

@@ -2,9 +2,21 @@
 //   RECEIVER-10. One transaction at a time works on a key. Its lock ends with the transaction, or
 //       with the connection if the receiver dies.
 //   RECEIVER-11. Aborted work can write nothing more: its connection is closed.
+//   RECEIVER-13. The answer is stored where the key was claimed, even if the handler has switched
+//       to another role or schema.
+//   RECEIVER-14. The handler runs at the connection's isolation level. A serialization failure
+//       fails the attempt, and only the task's next attempt calls the handler again, because it may
+//       have sent an email that no rollback takes back.
 
-import { borrow, checkedTable, migrationLock, type PostgresClient } from './postgres-client.ts'
-import { type DedupeStore, keepMsDefault, type Result } from './store.ts'
+import {
+  borrow,
+  buildIndexSql,
+  checkedTable,
+  isSerializationFailure,
+  migrationLock,
+  type PostgresClient,
+} from './postgres-client.ts'
+import { type Claim, type DedupeStore, keepMsDefault, type Result } from './store.ts'
 
 export interface PostgresStoreOptions<Client extends PostgresClient> {
   /** Returns a database connection for one transaction, for example `() => pool.connect()`. */
@@ -18,7 +30,8 @@ export interface PostgresStoreOptions<Client extends PostgresClient> {
 const tableDefault = 'schedd_done'
 
 /**
- * Returns the SQL that creates the table and its index. Run it once, for example as a migration.
+ * Returns the SQL that creates the table and its index. It is safe to run at every start, because
+ * it locks nothing that exists.
  */
 export function postgresStoreSchema(table: string = tableDefault): string {
   const name = checkedTable(table)
@@ -31,7 +44,7 @@ create table if not exists ${name} (
   answer text,
   forgotten_at timestamptz not null
 );
-create index if not exists ${name.replaceAll('.', '_')}_forgotten_at on ${name} (forgotten_at);
+${buildIndexSql(name, 'forgotten_at', '(forgotten_at)')}
 `
 }
 
@@ -57,13 +70,11 @@ export function postgresStore<Client extends PostgresClient>(
       try {
         claimCount += 1
         if (claimCount % claimsPerSweep === 0) await client.query(statements.sweep)
-        // Each statement must see what other attempts have committed before it.
-        await client.query('begin isolation level read committed')
-        const claimed = await client.query(statements.claim, [key, token, keepMs])
-        if (claimed.rows.length === 0) {
-          const { rows } = await client.query(statements.known, [key])
+        await client.query('begin')
+        const claimed = await claimKey(client, statements, { key, token, keepMs })
+        if (claimed.type !== 'CLAIMED') {
           await client.query('rollback')
-          return whyUnclaimed(rows[0], token)
+          return claimed
         }
         await client.query('savepoint schedd_work')
         // From here on, a failure rolls back only the handler's writes. The fencing token is still
@@ -71,7 +82,9 @@ export function postgresStore<Client extends PostgresClient>(
         undo = 'rollback to savepoint schedd_work; commit'
         const { answer, final } = await work(client)
         if (final) {
-          await client.query(statements.answer, [key, answer, keepMs])
+          await withSettings(client, claimed.settings, () =>
+            client.query(statements.answer, [key, token, keepMs, answer]),
+          )
           // Fails if the handler has ended the transaction itself, which broke atomicity.
           await client.query('release savepoint schedd_work; commit')
         } else isClean = await tryQuery(client, undo)
@@ -86,24 +99,55 @@ export function postgresStore<Client extends PostgresClient>(
   }
 }
 
-function buildStatements(table: string) {
+/** The settings that decide which table a statement reaches, and which rows it sees there. */
+interface Settings {
+  readonly role: string
+  readonly path: string
+}
+
+const settingsColumns = `current_setting('role') as role, current_setting('search_path') as path`
+
+type Statements = Readonly<Record<'claim' | 'known' | 'answer' | 'sweep', string>>
+
+function buildStatements(table: string): Statements {
+  const expiry = `now() + $3::bigint * interval '1 millisecond'`
   return {
     // A concurrent attempt gets no row at once, instead of blocking a connection.
     claim: `insert into ${table} as known (key, token, forgotten_at)
-      select $1::text, $2::bigint, now() + $3::bigint * interval '1 millisecond'
+      select $1::text, $2::bigint, ${expiry}
       where pg_try_advisory_xact_lock(hashtextextended('${table}:' || $1::text, 0))
       on conflict (key) do update
         set token = excluded.token, answer = null, forgotten_at = excluded.forgotten_at
         where known.forgotten_at <= now()
           or (known.answer is null and known.token <= excluded.token)
-      returning key`,
+      returning ${settingsColumns}`,
     known: `select answer, token from ${table} where key = $1`,
-    answer: `update ${table}
-      set answer = $2, forgotten_at = now() + $3::bigint * interval '1 millisecond'
-      where key = $1`,
-    sweep: `delete from ${table} where key in (
-      select key from ${table} where forgotten_at <= now()
-      order by forgotten_at limit ${sweptKeysMax} for update skip locked)`,
+    // An `update` would silently skip a row that row-level security hides. It would also count as a
+    // read under `serializable`, and so make the transactions of unrelated tasks conflict.
+    answer: `insert into ${table} (key, token, forgotten_at, answer) values ($1, $2, ${expiry}, $4)
+      on conflict (key) do update set answer = excluded.answer, forgotten_at = excluded.forgotten_at`,
+    // At a stricter level, the sweep and the running handlers could fail each other.
+    sweep: `begin isolation level read committed;
+      delete from ${table} where key in (
+        select key from ${table} where forgotten_at <= now()
+        order by forgotten_at limit ${sweptKeysMax} for update skip locked);
+      commit`,
+  }
+}
+
+async function claimKey(
+  client: PostgresClient,
+  statements: Statements,
+  { key, token, keepMs }: Pick<Claim, 'key' | 'token'> & { readonly keepMs: number },
+): Promise<Result | { readonly type: 'CLAIMED'; readonly settings: Settings }> {
+  try {
+    const [settings] = (await client.query(statements.claim, [key, token, keepMs])).rows
+    if (settings !== undefined) return { type: 'CLAIMED', settings: settings as Settings }
+    return whyUnclaimed((await client.query(statements.known, [key])).rows[0], token)
+  } catch (error) {
+    // Another attempt has committed since our snapshot. Nothing has run, so the caller asks again.
+    if (isSerializationFailure(error)) return { type: 'BUSY' }
+    throw error
   }
 }
 
@@ -112,6 +156,27 @@ function whyUnclaimed(row: unknown, ownToken: number): Result {
   if (typeof known?.answer === 'string') return { type: 'REPEATED', answer: known.answer }
   const token = Number(known?.token ?? 0)
   return token > ownToken ? { type: 'STALE', token } : { type: 'BUSY' }
+}
+
+/**
+ * Runs `write` with the settings that the connection had before the handler (RECEIVER-13).
+ *
+ * They are restored for the session, because a handler's plain `set` would outlast the commit, and
+ * send the connection's next claim to a tenant's table. The handler's settings then apply again
+ * until the commit, since its deferred triggers run there.
+ */
+async function withSettings(
+  client: PostgresClient,
+  original: Settings,
+  write: () => Promise<unknown>,
+): Promise<void> {
+  const [current] = (await client.query(`select ${settingsColumns}`)).rows as [Settings]
+  // Some poolers pin a connection once it has set anything, so the usual handler causes no `set`.
+  const isChanged = current.role !== original.role || current.path !== original.path
+  const set = `select set_config('role', $1, $3), set_config('search_path', $2, $3)`
+  if (isChanged) await client.query(set, [original.role, original.path, false])
+  await write()
+  if (isChanged) await client.query(set, [current.role, current.path, true])
 }
 
 async function tryQuery(client: PostgresClient, statement: string): Promise<boolean> {

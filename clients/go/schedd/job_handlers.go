@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"schedd.invalid/schedd.git/clients/go/internal/postgres"
 	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
 	"schedd.invalid/schedd.git/clients/go/webhook"
 )
@@ -134,6 +135,10 @@ func (d *Definition[In, Out]) register(app *Application, transact transactor, ha
 				result, err := callThrough(ctx, setup.middleware, call, func(ctx context.Context) (Out, error) {
 					return driveSteps(ctx, job, func(ctx context.Context) (Out, error) { return handle(ctx, job, tx, inputs) })
 				})
+				// The transaction has lost against a concurrent one, which is no fault of the job.
+				if tx != nil && postgres.IsSerializationFailure(err) {
+					return nil, err
+				}
 				// A step has already decided whether its own failure is worth a retry.
 				if err != nil && job.steps.findFailure() != nil {
 					return nil, err

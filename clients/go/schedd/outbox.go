@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"schedd.invalid/schedd.git/clients/go/internal/postgres"
 )
 
 // Outbox creates tasks atomically with other writes to PostgreSQL. It writes them to a table, from
@@ -46,14 +48,16 @@ create table if not exists %[1]s (
 	task json not null,
 	created_at timestamptz not null default now(),
 	refused text);
-create index if not exists %[2]s_waiting on %[1]s (id) where refused is null`
+%[2]s`
 
 // CreateTable creates the table and its index if they are missing. Any number of instances may
-// call it at the same time.
+// call it at the same time, and it locks nothing that exists.
 func (o Outbox) CreateTable(ctx context.Context, db Execer) error {
 	table, err := o.table()
 	if err == nil {
-		_, err = db.ExecContext(ctx, fmt.Sprintf(outboxSchemaSQL, table, strings.ReplaceAll(table, ".", "_")))
+		index := strings.ReplaceAll(table, ".", "_") + "_waiting"
+		indexSQL := postgres.BuildIndexSQL(table, index, "(id) where refused is null")
+		_, err = db.ExecContext(ctx, fmt.Sprintf(outboxSchemaSQL, table, indexSQL))
 	}
 	return err
 }

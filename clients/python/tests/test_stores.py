@@ -17,7 +17,9 @@ from datetime import timedelta
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
+from schedd._receiver.claims import is_serialization_failure
 from schedd._worker.threads import HandlerCall, HandlerThreads
+from schedd.outbox import enqueue_tasks, outbox_schema
 from schedd.receiver import (
     Answer,
     AsyncMemoryStore,
@@ -172,6 +174,43 @@ class PostgresCases(SqlCases):
     def setUp(self) -> None:
         super().setUp()
         self.query(postgres_schema(self.table))
+
+    def test_creating_the_tables_again_waits_for_no_transaction(self) -> None:
+        outbox = f"outbox_{self.table}"
+        schemas = postgres_schema(self.table) + outbox_schema(outbox)
+
+        def start_instance(connection: Any) -> None:
+            enqueue_tasks(connection, [{"worker": "a"}], table=outbox)
+            self.query(f"set lock_timeout = 1; {schemas}")
+
+        self.query(schemas)
+        self.assertEqual(self.deliver(start_instance).status, 204, self.errors)
+
+    def test_a_handler_may_switch_its_role_or_its_schema(self) -> None:
+        name = f"tenant_{self.table}"
+        self.query(f"create role {name}; create schema {name}")
+        self.query(f"set search_path = {name}; {postgres_schema(self.table)}")
+        for setting in ("role", "search_path"):
+
+            def switch(connection: Any, setting: str = setting) -> None:
+                connection.cursor().execute(f"set local {setting} = {name}")
+
+            statuses = [self.deliver(switch, token, setting).status for token in (1, 2)]
+            self.assertEqual(statuses, [204, 204], self.errors)
+        self.assert_rows(2)
+
+    def test_the_isolation_of_the_database_is_kept(self) -> None:
+        def lose_update(connection: Any) -> None:
+            self.query(f"update {self.effects} set task_id = 'theirs'")
+            connection.cursor().execute(f"update {self.effects} set task_id = 'ours'")
+
+        self.query(f"insert into {self.effects} values ('old')")
+        self.query("alter role current_user set default_transaction_isolation = serializable")
+        self.addCleanup(self.query, "alter role current_user reset default_transaction_isolation")
+        self.assertEqual(self.deliver(lose_update).status, 500)
+        self.assertEqual([is_serialization_failure(error) for error in self.errors], [True])
+        self.assertEqual(self.deliver(lambda _: None, token=2).status, 204)
+        self.assert_rows(2)
 
     def test_a_connection_that_dies_leaves_nothing(self) -> None:
         die = "select pg_terminate_backend(pg_backend_pid())"

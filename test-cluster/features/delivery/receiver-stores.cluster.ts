@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
 import { Redis } from 'ioredis'
 import { Pool, type PoolClient } from 'pg'
+import { enqueueTasks, outboxSchema } from '#sdk'
 import {
   type Claim,
   type DedupeStore,
@@ -116,6 +117,81 @@ test('PostgreSQL is a store, in the transaction of the work', async (t) => {
       return done
     })
     await assert.rejects(committing, /RELEASE SAVEPOINT can only be used in transaction blocks/)
+  })
+
+  // If this broke, each instance of a rolling deploy would stop all others.
+  await t.test('creating the tables again waits for no open transaction', async () => {
+    await pool.query(outboxSchema())
+    await store.once(claimOf('long'), async (client) => {
+      await enqueueTasks(client, [{ worker: {} }])
+      await pool.query(`set local lock_timeout = 1; ${postgresStoreSchema()} ${outboxSchema()}`)
+      return done
+    })
+    await pool.query(
+      `create schema acme; set local search_path = acme, public; ${postgresStoreSchema()}`,
+    )
+    const indexes = await pool.query(
+      "select from pg_indexes where indexname ~ '_(forgotten_at|waiting)$'",
+    )
+    assert.equal(indexes.rowCount, 3)
+  })
+
+  // If this broke, a tenant's charge would be committed without its record (RECEIVER-13).
+  await t.test('a handler may switch its role or its schema', async (t) => {
+    await pool.query(`create role tenant; grant all on schedd_done to tenant; create role guest;
+      alter table schedd_done enable row level security;
+      create table seen (who text); create table watched (); grant all on seen, watched to public;
+      create function see() returns trigger language plpgsql
+        as 'begin insert into seen values (current_user); return null; end';
+      create constraint trigger see after insert on watched initially deferred
+        for each row execute function see()`)
+    const single = new Pool({ ...pool.options, max: 1 }).on('error', () => {})
+    t.after(() => single.end())
+    const own = postgresStore({ connect: () => single.connect() })
+    const switches = ['local role tenant', 'role guest', 'local search_path = acme, public']
+    for (const setting of [...switches, 'search_path = acme, public']) {
+      const deliver = () =>
+        own.once(claimOf(setting), async (client) => {
+          await client.query(`set ${setting}; insert into watched default values`)
+          return done
+        })
+      assert.deepEqual([(await deliver()).type, (await deliver()).type], ['WORKED', 'REPEATED'])
+    }
+    const { rows } = await pool.query<{ who: string }>('select who from seen')
+    assert.equal(rows.map(({ who }) => who).join(), 'tenant,guest,postgres,postgres')
+  })
+
+  // If this broke, two charges would read the same balance, and one would be lost (RECEIVER-14).
+  await t.test('under serializable, only handlers that conflict fail', async (t) => {
+    const options = '-c default_transaction_isolation=serializable'
+    const strict = new Pool({ ...pool.options, options }).on('error', () => {})
+    t.after(() => strict.end())
+    const own = postgresStore({ connect: () => strict.connect() })
+    await pool.query('create table accounts as select 100 as balance')
+    const charge = (key: string, meanwhile?: () => Promise<unknown>) =>
+      own.once(claimOf(key), async (client) => {
+        const { rows } = await client.query<{ balance: number }>('select balance from accounts')
+        await meanwhile?.()
+        await client.query('update accounts set balance = $1 - 30', [rows[0]?.balance])
+        return done
+      })
+    await assert.rejects(
+      charge('slow', () => charge('quick')),
+      { code: '40001' },
+    )
+    await charge('slow')
+    assert.deepEqual((await pool.query('select * from accounts')).rows, [{ balance: 40 }])
+    const unrelated = Array.from({ length: 150 }, (_, at) =>
+      own.once(claimOf(`own ${at}`), async () => done),
+    )
+    for (const { type } of await Promise.all(unrelated)) assert.equal(type, 'WORKED')
+    // Attempts of one task may collide in the claim, which is no error.
+    for (let round = 0; round < 20; round++) {
+      const attempts = Array.from({ length: 30 }, () =>
+        own.once(claimOf(`shared ${round}`), async () => done),
+      )
+      assert.equal((await Promise.all(attempts)).filter(({ type }) => type === 'WORKED').length, 1)
+    }
   })
 
   await t.test('keys whose time is over are cleared away', async () => {

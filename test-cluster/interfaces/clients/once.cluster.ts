@@ -131,11 +131,15 @@ async function checkJob({ client, pool }: Pick<Setting, 'client' | 'pool'>): Pro
   const pay = job('pay', {
     input: z.number(),
     output: z.int(),
-    retry: { after: ['100ms'] },
+    retry: { after: ['100ms', '100ms'] },
+    retryOn: [RangeError],
     once: postgresStore({ connect: () => pool.connect() }),
     async run(cents, { transaction, attemptNumber }) {
       await transaction.query('insert into paid values ($1, $2)', [cents, attemptNumber])
-      if (attemptNumber === 1) throw new Error('the bank is down')
+      if (attemptNumber === 1) throw new RangeError('the bank is down')
+      // A serialization failure is retried, although `retryOn` does not name it.
+      if (attemptNumber === 2)
+        await transaction.query('do $$ begin raise serialization_failure; end $$')
       return cents
     },
   })
@@ -146,8 +150,8 @@ async function checkJob({ client, pool }: Pick<Setting, 'client' | 'pool'>): Pro
   assert.equal(await good.result(), 900)
   await assert.rejects(unfit.result(), { code: 'INVALID_RESULT' })
   assert.deepEqual((await pool.query('select * from paid order by cents')).rows, [
-    { cents: 0.5, attempt: 2 },
-    { cents: 900, attempt: 2 },
+    { cents: 0.5, attempt: 3 },
+    { cents: 900, attempt: 3 },
   ])
 }
 

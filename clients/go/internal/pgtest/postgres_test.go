@@ -13,7 +13,9 @@ import (
 
 	_ "github.com/lib/pq"
 
+	"schedd.invalid/schedd.git/clients/go/internal/postgres"
 	"schedd.invalid/schedd.git/clients/go/internal/storetest"
+	"schedd.invalid/schedd.git/clients/go/schedd"
 	"schedd.invalid/schedd.git/clients/go/webhook"
 )
 
@@ -114,5 +116,63 @@ func TestTableHasToBeAPlainName(t *testing.T) {
 	store := &webhook.PostgresStore{DB: open(t).DB, Table: "a (b int); --"}
 	if err := store.CreateTable(t.Context()); err == nil {
 		t.Error("it was accepted")
+	}
+}
+
+func mustExec(t *testing.T, db *sql.DB, statements string) {
+	if _, err := db.Exec(statements); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestCreatingTablesWaitsForNoTransaction(t *testing.T) {
+	store := open(t)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	outbox := schedd.Outbox{Table: "started"}
+	if err := outbox.CreateTable(ctx, store.DB); err != nil {
+		t.Fatal(err)
+	}
+	_, err := store.Once(ctx, "long", 1, func(tx *sql.Tx) (string, bool, error) {
+		_, err := outbox.Enqueue(ctx, tx, schedd.Task{Target: schedd.ToWorker("a")})
+		return "a", true, errors.Join(err, store.CreateTable(ctx), outbox.CreateTable(ctx, store.DB))
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func TestHandlerMaySwitchRoleOrSchema(t *testing.T) {
+	store := open(t)
+	store.DB.SetMaxOpenConns(1)
+	mustExec(t, store.DB, "create role guest; create schema acme; create table acme.schedd_done (like schedd_done including all)")
+	for _, set := range []string{"set local role guest", "set local search_path = acme", "set search_path = acme"} {
+		runs := 0
+		for range 2 {
+			if _, err := store.Once(t.Context(), set, 1, func(tx *sql.Tx) (string, bool, error) {
+				runs++
+				_, err := tx.Exec(set)
+				return "a", true, err
+			}); err != nil {
+				t.Error(err)
+			}
+		}
+		if runs != 1 {
+			t.Errorf("%s: %d runs", set, runs)
+		}
+	}
+}
+
+func TestIsolationIsKept(t *testing.T) {
+	store, other := open(t), open(t).DB
+	store.DB.SetMaxOpenConns(1)
+	mustExec(t, store.DB, "create table accounts as select 100 as balance; set default_transaction_isolation = serializable")
+	_, err := store.Once(t.Context(), "charge", 1, func(tx *sql.Tx) (string, bool, error) {
+		mustExec(t, other, "update accounts set balance = 70")
+		_, err := tx.Exec("update accounts set balance = 70")
+		return "a", true, err
+	})
+	if !postgres.IsSerializationFailure(err) {
+		t.Errorf("the lost update gives %v", err)
 	}
 }

@@ -11,7 +11,7 @@ from typing import Any
 from schedd._errors import invalid_argument
 from schedd._fields import TaskFields
 from schedd._outbox_rows import build_row
-from schedd._receiver.claims import check_table
+from schedd._receiver.claims import build_index_sql, check_table
 
 __all__ = ["enqueue_tasks", "enqueue_tasks_async", "outbox_schema"]
 
@@ -19,7 +19,7 @@ TABLE = "schedd_outbox"
 
 
 def outbox_schema(table: str = TABLE) -> str:
-    """Returns the SQL that creates the table and its index. Run it once, or in a migration."""
+    """Returns the SQL that creates the table and its index. It locks nothing that exists."""
     check_table(table)
     return f"""select pg_advisory_xact_lock(hashtext('{table}'));
 create table if not exists {table} (
@@ -29,8 +29,7 @@ create table if not exists {table} (
   created_at timestamptz not null default now(),
   refused text
 );
-create index if not exists {table.replace(".", "_")}_waiting on {table} (id)
-  where refused is null;
+{build_index_sql(table, "waiting", "(id) where refused is null")};
 """
 
 

@@ -9,13 +9,17 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from schedd._receiver.claims import (
     KEEP,
+    SWEEP_ISOLATION,
     TABLE,
+    Busy,
     Done,
     MemoryTable,
     Result,
     Statements,
+    Sweeps,
     build_postgres_statements,
     explain_failed_claim,
+    is_serialization_failure,
 )
 
 if TYPE_CHECKING:
@@ -63,6 +67,9 @@ class AsyncPostgresStore:
     `connect` provides a psycopg 3 connection for one request, as `pool.connection` does. The
     handler receives that connection as its context. It should write through it, and leave the
     commit to the store.
+
+    The handler runs at the connection's isolation level. A serialization failure fails the attempt,
+    and only the task's next attempt calls the handler again (RECEIVER-14).
     """
 
     def __init__(
@@ -74,6 +81,7 @@ class AsyncPostgresStore:
     ) -> None:
         self._connect = connect
         self._sql = build_postgres_statements(table, keep)
+        self._sweeps = Sweeps()
 
     async def create_table(self) -> None:
         """Creates the store's table if it does not exist."""
@@ -94,9 +102,11 @@ class AsyncPostgresStore:
             # the response would be sent before anything is committed.
             if connection.info.transaction_status.name != "IDLE":
                 raise RuntimeError("connect must give a connection that is not in a transaction")
+            if self._sweeps.is_due():
+                async with connection.transaction():
+                    await cursor.execute(SWEEP_ISOLATION)
+                    await cursor.execute(self._sql.sweep)
             async with connection.transaction():
-                # Each statement must see what other attempts have committed before it.
-                await cursor.execute("set transaction isolation level read committed")
                 ended = await claim_and_work(
                     cursor,
                     self._sql,
@@ -136,21 +146,51 @@ async def claim_and_work(
     (RECEIVER-4).
     """
     key, token = claim
-    await cursor.execute(sql.claim, claim)
-    if cursor.rowcount == 0:
-        await cursor.execute(sql.known, (key,))
-        answer, known_token = await cursor.fetchone() or (None, 0)
-        return explain_failed_claim(answer, known_token, token)
+    try:
+        await cursor.execute(sql.claim, claim)
+        if cursor.rowcount == 0:
+            await cursor.execute(sql.known, (key,))
+            answer, known_token = await cursor.fetchone() or (None, 0)
+            return explain_failed_claim(answer, known_token, token)
+    except Exception as error:
+        # Another attempt has committed since our snapshot. Nothing has run, so the caller retries.
+        if is_serialization_failure(error):
+            return Busy()
+        raise
+    original = await cursor.fetchone()
     try:
         async with savepoint():
             done = await work()
             if not done.is_final:
                 raise _NotFinal
-            await cursor.execute(sql.answer, (done.answer, key))
+            await _store_answer(cursor, sql, original, (key, token, done.answer))
     except _NotFinal:
         return done
     except Exception as error:
         return error
-    # Expired keys are deleted last, so that their rows are not locked while the work runs.
-    await cursor.execute(sql.sweep, ())
     return done
+
+
+async def _store_answer(
+    cursor: AsyncCursor,
+    sql: Statements,
+    original: tuple[str, ...] | None,
+    row: tuple[str, int, str],
+) -> None:
+    """Stores the answer with the role and the search path of the claim (RECEIVER-13).
+
+    They are restored for the session, because a handler's plain `set` would outlast the commit, and
+    send the connection's next claim to a tenant's table. The handler's settings then apply again
+    until the commit, since its deferred triggers run there.
+    """
+    current = original
+    if sql.read_settings:
+        await cursor.execute(sql.read_settings, ())
+        current = await cursor.fetchone()
+    # Some poolers pin a connection once it has set anything, so the usual handler causes no `set`.
+    if original is None or current is None or current == original:
+        await cursor.execute(sql.answer, row)
+        return
+    await cursor.execute(sql.set_settings, (original[0], False, original[1], False))
+    await cursor.execute(sql.answer, row)
+    await cursor.execute(sql.set_settings, (current[0], True, current[1], True))

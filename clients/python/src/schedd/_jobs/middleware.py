@@ -20,6 +20,7 @@ from schedd._generators import refuse_generator
 from schedd._jobs.calls import tracking_id_of
 from schedd._outcomes import AttemptAborted, RetryAfter, Snooze
 from schedd._raised import unwrap_frozen
+from schedd._receiver.claims import is_serialization_failure
 from schedd._worker.task import WorkerTask, current_batch
 from schedd._worker.threads import await_from_thread, is_in_handler_thread
 
@@ -94,6 +95,9 @@ def forbids_retry(
     """Applies a job's `retry_on`, which concerns only the errors of the job's own work."""
     exempt = (RetryAfter, Snooze, AttemptAborted, asyncio.CancelledError, InvalidMiddleware)
     if isinstance(error, exempt) or any(start.error is error for start in task._starts):
+        return False
+    # The transaction of `once` has lost against a concurrent one, which is no fault of the job.
+    if task.transaction is not None and is_serialization_failure(error):
         return False
     # A step has already decided whether its own failure is worth a retry.
     if task._steps is not None and task._steps.plans.flow.failure is error:

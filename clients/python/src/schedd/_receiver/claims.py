@@ -5,6 +5,7 @@ An attempt claims its task's key before it runs, so at most one attempt per key 
 start if the store has seen a higher fencing token (RECEIVER-4).
 """
 
+import itertools
 import re
 import threading
 import time
@@ -16,8 +17,11 @@ from typing import NamedTuple
 # This covers three days of retries, and the seven days in which a failed task can be redriven.
 KEEP = timedelta(days=10)
 TABLE = "schedd_done"
-# Each claim deletes up to this many expired keys, so keys are removed faster than they are added.
-SWEPT_KEYS_MAX = 2
+# A sweep deletes more expired keys than can have been added since the last one.
+CLAIMS_PER_SWEEP = 100
+SWEPT_KEYS_MAX = 500
+# This limits the search through an error's causes, which may be circular.
+CAUSES_MAX = 5
 
 
 @dataclass(frozen=True)
@@ -99,30 +103,66 @@ class Statements(NamedTuple):
     """Takes the key and the token. It changes no row if the attempt must not run."""
     known: str
     answer: str
+    """Takes the key, the token and the answer."""
     sweep: str
+    read_settings: str = ""
+    """Returns the role and the search path, as `claim` does. SQLite has neither."""
+    set_settings: str = ""
+    """Takes the role and the search path, each followed by whether it ends with the transaction."""
+
+
+class Sweeps:
+    """Says which claims delete expired keys. The first does, since a store may be short-lived."""
+
+    def __init__(self) -> None:
+        self._claims = itertools.count()
+
+    def is_due(self) -> bool:
+        return next(self._claims) % CLAIMS_PER_SWEEP == 0
+
+
+# At a stricter level, a sweep and the running handlers could fail each other.
+SWEEP_ISOLATION = "set transaction isolation level read committed"
+
+
+def is_serialization_failure(raised: BaseException) -> bool:
+    """Whether a transaction has failed only because of a concurrent one.
+
+    Django and SQLAlchemy wrap the driver's error, so its causes count too.
+    """
+    error: BaseException | None = raised
+    for _ in range(CAUSES_MAX + 1):
+        if "40001" in (getattr(error, "sqlstate", None), getattr(error, "pgcode", None)):
+            return True
+        error = None if error is None else error.__cause__
+    return False
 
 
 def build_postgres_statements(table: str, keep: timedelta) -> Statements:
     """Builds SQL with the TypeScript store's table and locks, so that both can share a database."""
     check_table(table)
     expiry = f"now() + interval '{keep.total_seconds():f} seconds'"
+    settings = "current_setting('role'), current_setting('search_path')"
     return Statements(
         schema=[
             # The lock is needed because one of two concurrent `create … if not exists` would fail.
             f"select pg_advisory_xact_lock(hashtext('{table}'))",
-            *_build_schema(table, "timestamptz"),
+            _build_table_sql(table, "timestamptz"),
+            build_index_sql(table, "forgotten_at", "(forgotten_at)"),
         ],
         # A concurrent attempt gets no row at once, instead of blocking a connection. The lock ends
         # with the transaction, or with the connection if the receiver dies (RECEIVER-10).
         claim=f"""insert into {table} as known (key, token, forgotten_at)
             select key, token, {expiry} from (values (%s::text, %s::bigint)) as given (key, token)
             where pg_try_advisory_xact_lock(hashtextextended('{table}:' || key, 0))
-            {_format_on_conflict("now()")}""",
+            {_format_on_conflict("now()")} returning {settings}""",
         known=f"select answer, token from {table} where key = %s",
-        answer=f"update {table} set answer = %s where key = %s",
+        answer=_build_answer_sql(table, expiry),
         sweep=f"""delete from {table} where key in (
             select key from {table} where forgotten_at <= now()
             order by forgotten_at limit {SWEPT_KEYS_MAX} for update skip locked)""",
+        read_settings=f"select {settings}",
+        set_settings="select set_config('role', %s, %s), set_config('search_path', %s, %s)",
     )
 
 
@@ -130,12 +170,17 @@ def build_sqlite_statements(table: str, keep: timedelta) -> Statements:
     """Builds the SQL for SQLite. It has one writer at a time, so a claim needs no lock."""
     check_table(table)
     now = "julianday('now')"
+    expiry = f"{now} + {keep / timedelta(days=1):.12f}"
+    index = f"{table.replace('.', '_')}_forgotten_at"
     return Statements(
-        schema=_build_schema(table, "real"),
+        schema=[
+            _build_table_sql(table, "real"),
+            f"create index if not exists {index} on {table} (forgotten_at)",
+        ],
         claim=f"""insert into {table} as known (key, token, forgotten_at)
-            values (%s, %s, {now} + {keep / timedelta(days=1):.12f}) {_format_on_conflict(now)}""",
+            values (%s, %s, {expiry}) {_format_on_conflict(now)}""",
         known=f"select answer, token from {table} where key = %s",
-        answer=f"update {table} set answer = %s where key = %s",
+        answer=_build_answer_sql(table, expiry),
         sweep=f"""delete from {table} where key in (
             select key from {table} where forgotten_at <= {now} limit {SWEPT_KEYS_MAX})""",
     )
@@ -146,13 +191,29 @@ def postgres_schema(table: str = TABLE) -> str:
     return "".join(f"{statement};\n" for statement in build_postgres_statements(table, KEEP).schema)
 
 
-def _build_schema(table: str, time_type: str) -> list[str]:
+def build_index_sql(table: str, suffix: str, definition: str) -> str:
+    """Returns a PostgreSQL statement that creates an index if the table lacks it.
+
+    `create index if not exists` alone would lock the table before it looks, so it would wait for
+    every open transaction that has written there, and all later writers would wait behind it. No
+    line ends in a semicolon, because migrations split their SQL there.
+    """
+    index = f"{table.replace('.', '_')}_{suffix}"
+    return f"""do $$ begin if not exists (select from pg_index join pg_class on oid = indexrelid
+  where indrelid = '{table}'::regclass and relname = '{index}')
+then create index if not exists {index} on {table} {definition}; end if; end $$"""
+
+
+def _build_table_sql(table: str, time_type: str) -> str:
     columns = f"token bigint not null, answer text, forgotten_at {time_type} not null"
-    index = f"{table.replace('.', '_')}_forgotten_at"
-    return [
-        f"create table if not exists {table} (key text primary key, {columns})",
-        f"create index if not exists {index} on {table} (forgotten_at)",
-    ]
+    return f"create table if not exists {table} (key text primary key, {columns})"
+
+
+def _build_answer_sql(table: str, expiry: str) -> str:
+    # An `update` would silently skip a row that row-level security hides. It would also count as a
+    # read under `serializable`, and so make the transactions of unrelated tasks conflict.
+    return f"""insert into {table} (key, token, answer, forgotten_at) values (%s, %s, %s, {expiry})
+        on conflict (key) do update set answer = excluded.answer"""
 
 
 def _format_on_conflict(now: str) -> str:

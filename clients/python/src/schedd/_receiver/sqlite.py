@@ -54,6 +54,7 @@ class SqliteStore:
             cursor.execute(f"pragma busy_timeout = {COMMIT_MS}")
             for statement in self._sql.schema:
                 cursor.execute(statement)
+            cursor.execute(self._sql.sweep)
             ended = claim_and_work(
                 cursor,
                 self._sql,

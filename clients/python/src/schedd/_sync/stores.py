@@ -10,13 +10,17 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from schedd._receiver.claims import (
     KEEP,
+    SWEEP_ISOLATION,
     TABLE,
+    Busy,
     Done,
     MemoryTable,
     Result,
     Statements,
+    Sweeps,
     build_postgres_statements,
     explain_failed_claim,
+    is_serialization_failure,
 )
 
 if TYPE_CHECKING:
@@ -64,6 +68,9 @@ class PostgresStore:
     `connect` provides a psycopg 3 connection for one request, as `pool.connection` does. The
     handler receives that connection as its context. It should write through it, and leave the
     commit to the store.
+
+    The handler runs at the connection's isolation level. A serialization failure fails the attempt,
+    and only the task's next attempt calls the handler again (RECEIVER-14).
     """
 
     def __init__(
@@ -75,6 +82,7 @@ class PostgresStore:
     ) -> None:
         self._connect = connect
         self._sql = build_postgres_statements(table, keep)
+        self._sweeps = Sweeps()
 
     def create_table(self) -> None:
         """Creates the store's table if it does not exist."""
@@ -95,9 +103,11 @@ class PostgresStore:
             # the response would be sent before anything is committed.
             if connection.info.transaction_status.name != "IDLE":
                 raise RuntimeError("connect must give a connection that is not in a transaction")
+            if self._sweeps.is_due():
+                with connection.transaction():
+                    cursor.execute(SWEEP_ISOLATION)
+                    cursor.execute(self._sql.sweep)
             with connection.transaction():
-                # Each statement must see what other attempts have committed before it.
-                cursor.execute("set transaction isolation level read committed")
                 ended = claim_and_work(
                     cursor,
                     self._sql,
@@ -137,21 +147,51 @@ def claim_and_work(
     (RECEIVER-4).
     """
     key, token = claim
-    cursor.execute(sql.claim, claim)
-    if cursor.rowcount == 0:
-        cursor.execute(sql.known, (key,))
-        answer, known_token = cursor.fetchone() or (None, 0)
-        return explain_failed_claim(answer, known_token, token)
+    try:
+        cursor.execute(sql.claim, claim)
+        if cursor.rowcount == 0:
+            cursor.execute(sql.known, (key,))
+            answer, known_token = cursor.fetchone() or (None, 0)
+            return explain_failed_claim(answer, known_token, token)
+    except Exception as error:
+        # Another attempt has committed since our snapshot. Nothing has run, so the caller retries.
+        if is_serialization_failure(error):
+            return Busy()
+        raise
+    original = cursor.fetchone()
     try:
         with savepoint():
             done = work()
             if not done.is_final:
                 raise _NotFinal
-            cursor.execute(sql.answer, (done.answer, key))
+            _store_answer(cursor, sql, original, (key, token, done.answer))
     except _NotFinal:
         return done
     except Exception as error:
         return error
-    # Expired keys are deleted last, so that their rows are not locked while the work runs.
-    cursor.execute(sql.sweep, ())
     return done
+
+
+def _store_answer(
+    cursor: Cursor,
+    sql: Statements,
+    original: tuple[str, ...] | None,
+    row: tuple[str, int, str],
+) -> None:
+    """Stores the answer with the role and the search path of the claim (RECEIVER-13).
+
+    They are restored for the session, because a handler's plain `set` would outlast the commit, and
+    send the connection's next claim to a tenant's table. The handler's settings then apply again
+    until the commit, since its deferred triggers run there.
+    """
+    current = original
+    if sql.read_settings:
+        cursor.execute(sql.read_settings, ())
+        current = cursor.fetchone()
+    # Some poolers pin a connection once it has set anything, so the usual handler causes no `set`.
+    if original is None or current is None or current == original:
+        cursor.execute(sql.answer, row)
+        return
+    cursor.execute(sql.set_settings, (original[0], False, original[1], False))
+    cursor.execute(sql.answer, row)
+    cursor.execute(sql.set_settings, (current[0], True, current[1], True))

@@ -12,8 +12,10 @@ from django.views.decorators.csrf import csrf_exempt
 
 from schedd._receiver.claims import (
     KEEP,
+    SWEEP_ISOLATION,
     TABLE,
     Statements,
+    Sweeps,
     build_postgres_statements,
     build_sqlite_statements,
 )
@@ -55,6 +57,7 @@ class DjangoStore:
         self, using: str = DEFAULT_DB_ALIAS, *, table: str = TABLE, keep: timedelta = KEEP
     ) -> None:
         self._using = using
+        self._sweeps = Sweeps()
         self._by_vendor = {
             "postgresql": build_postgres_statements(table, keep),
             "sqlite": build_sqlite_statements(table, keep),
@@ -72,6 +75,9 @@ class DjangoStore:
             # An eager job is never delivered twice, and may run inside its caller's transaction.
             with transaction.atomic(self._using):
                 return work(connection)
+        # Within a test's transaction, the isolation level can no longer be chosen.
+        if self._sweeps.is_due() and not connection.in_atomic_block:
+            self._sweep()
         with transaction.atomic(self._using, durable=True), connection.cursor() as cursor:
             ended = claim_and_work(
                 cursor,
@@ -83,6 +89,13 @@ class DjangoStore:
         if isinstance(ended, Exception):
             raise ended
         return ended
+
+    def _sweep(self) -> None:
+        connection = connections[self._using]
+        with transaction.atomic(self._using, durable=True), connection.cursor() as cursor:
+            if connection.vendor == "postgresql":
+                cursor.execute(SWEEP_ISOLATION)
+            cursor.execute(self._statements().sweep)
 
     def _statements(self) -> Statements:
         vendor = connections[self._using].vendor
