@@ -6,7 +6,8 @@
 //       id do not depend on which batch it is sent in.
 //   OUTBOX-3. A row that is refused permanently stays in the table with the reason, and does not
 //       block other rows.
-//   OUTBOX-5. Rows whose queue is full do not delay the rows of other queues.
+//   OUTBOX-5. Rows whose queue is full do not delay the rows of other queues, and a row that
+//       has to wait for its sequence (outbox-sequences.ts) does not delay other sequences.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { guardCallback } from '../base/callbacks.ts'
@@ -15,7 +16,15 @@ import { monotonicMs } from '../base/clock.ts'
 import { isQuotaError, type SchedulerError } from '../base/errors.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { outboxTableDefault } from './outbox.ts'
-import { type OutboxClient, type Row, sendRows, type Sent } from './outbox-send.ts'
+import { isRefusal, type OutboxClient, sendRows, type Sent } from './outbox-send.ts'
+import {
+  namespaceSql,
+  queueSql,
+  type Row,
+  separateBlockedRows,
+  type Sequence,
+  sequenceNameSql,
+} from './outbox-sequences.ts'
 import { borrow, checkedTable, type PostgresClient } from '../receiver/postgres-client.ts'
 
 export interface OutboxRelayOptions {
@@ -47,7 +56,7 @@ export interface OutboxRelay {
   run(signal: AbortSignal): Promise<void>
   /**
    * Forwards one batch of rows. If a full batch contains rows that have to wait, it continues with
-   * a batch that excludes their queues. Rejects if the database is unreachable.
+   * a batch that excludes their queues or ordering keys. Rejects if the database is unreachable.
    */
   forward(): Promise<Forwarded>
 }
@@ -82,9 +91,9 @@ async function run(relay: Relay, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
       const startedMs = monotonicMs()
-      const { forwarded, hasMore } = await forward({ ...relay, onRefused })
+      const { forwarded, hasMore, hasSkipped } = await forward({ ...relay, onRefused })
       const failure = forwarded.left.find((error) => !isQuotaError(error))
-      if (failure !== undefined && !hasMore) throw failure
+      if (failure !== undefined && !hasMore && forwarded.doneCount === 0) throw failure
       // Do not back off because of a full queue, since that would delay the rows of other queues.
       const waiting = failure ?? forwarded.left[0]
       if (waiting !== undefined && startedMs >= quietUntilMs) {
@@ -93,7 +102,7 @@ async function run(relay: Relay, signal: AbortSignal): Promise<void> {
       }
       // Skipping a long backlog of waiting rows loads the database, so pause for as long as the
       // round took.
-      const restMs = waiting === undefined ? 0 : Math.min(monotonicMs() - startedMs, backoffMsMax)
+      const restMs = hasSkipped ? Math.min(monotonicMs() - startedMs, backoffMsMax) : 0
       waitMs = hasMore ? 0 : Math.max(pollMs, restMs)
     } catch (error) {
       onError(error)
@@ -103,51 +112,82 @@ async function run(relay: Relay, signal: AbortSignal): Promise<void> {
   }
 }
 
-async function forward(relay: Relay): Promise<{ forwarded: Forwarded; hasMore: boolean }> {
-  const heldQueues = new Set<string>()
+interface Round {
+  readonly forwarded: Forwarded
+  /** True if the next round should begin at once. */
+  readonly hasMore: boolean
+  /** True if some rows have had to wait. */
+  readonly hasSkipped: boolean
+}
+
+/** What the rest of a round leaves out. Each entry begins with a namespace and a slash. */
+interface Held {
+  readonly queues: Set<string>
+  readonly sequences: Set<string>
+}
+
+async function forward(relay: Relay): Promise<Round> {
+  const held: Held = { queues: new Set(), sequences: new Set() }
+  const countHeld = (): number => held.queues.size + held.sequences.size
   const left: SchedulerError[] = []
   let doneCount = 0
   for (;;) {
-    const sent = await forwardBatch(relay, [...heldQueues])
-    const heldCount = heldQueues.size
+    const { sent, blocked } = await forwardBatch(relay, held)
+    const heldCount = countHeld()
     const leftCount = left.length
-    for (const { task, error } of sent) {
+    for (const { namespace, name } of blocked) held.sequences.add(`${namespace}/${name}`)
+    for (const one of sent) {
+      const { error } = one
       if (error === undefined) doneCount += 1
       if (error === undefined || isRefusal(error)) continue
       left.push(error)
-      // Skip this queue and try others only if the cluster responded. An outage affects all queues.
-      if (error.answered) heldQueues.add(`${task.namespace ?? ''}/${task.queue ?? ''}`)
+      // Skip some rows and try others only if the cluster responded. An outage affects all rows.
+      if (error.answered) holdRowsLike(one, held, relay.rowsMax)
     }
-    const isFull = sent.length === relay.rowsMax
-    if (isFull && heldQueues.size > heldCount) continue
-    return { forwarded: { doneCount, left }, hasMore: isFull && left.length === leftCount }
+    const isFull = sent.length + blocked.length === relay.rowsMax
+    if (isFull && countHeld() > heldCount) continue
+    const hasMore = isFull && left.length === leftCount
+    return { forwarded: { doneCount, left }, hasMore, hasSkipped: left.length + countHeld() > 0 }
   }
 }
 
 /**
- * Builds the SQL that reads a name from a row's JSON. PostgreSQL's `->>` fails if the JSON contains
- * `\u0000` anywhere, so Unicode escapes are replaced first. Valid names never contain them.
+ * A quota concerns the whole queue. Any other failure may concern one sequence alone, whose later
+ * rows must not keep other keys out of the batch. If it hits many sequences, the queue is skipped
+ * too, or the round would send all of its rows in vain.
  */
-const buildFieldSql = (name: string): string =>
-  String.raw`coalesce(replace(task::text, E'\\u', E'\\n')::json->>'${name}', '')`
+function holdRowsLike({ row, task, error }: Sent, held: Held, sequencesMax: number): void {
+  const { sequence } = row
+  if (sequence && error && !isQuotaError(error) && held.sequences.size < sequencesMax) {
+    held.sequences.add(`${sequence.namespace}/${sequence.name}`)
+  } else held.queues.add(`${task.namespace ?? ''}/${task.queue || 'default'}`)
+}
 
-async function forwardBatch(relay: Relay, heldQueues: readonly string[]): Promise<Sent[]> {
+interface Batch {
+  readonly sent: readonly Sent[]
+  /** The sequence of each row that was not sent, because an earlier row waits (OUTBOX-6). */
+  readonly blocked: readonly Sequence[]
+}
+
+async function forwardBatch(relay: Relay, held: Held): Promise<Batch> {
   const { table, rowsMax, onRefused = reportRefused } = relay
   const { client, giveBack } = await borrow(relay.connect)
-  let sent: Sent[]
+  let batch: Batch
   let isClean = false
   try {
-    await client.query('begin')
+    // At a stricter default level, the relays and the application's inserts could fail each other.
+    await client.query('begin isolation level read committed')
     // Other relays skip the locked rows; if this one dies, its connection releases them.
     const { rows } = await client.query(
       `select id, request_id, task::text from ${table} where refused is null
-         and (cardinality($2::text[]) = 0
-           or ${buildFieldSql('namespace')} || '/' || ${buildFieldSql('queue')} <> all($2))
+         and (cardinality($2::text[]) = 0 or ${namespaceSql} || '/' || ${queueSql} <> all($2))
+         and (cardinality($3::text[]) = 0 or ${namespaceSql} || '/' || ${sequenceNameSql} <> all($3))
          order by id limit $1 for update skip locked`,
-      [rowsMax, heldQueues],
+      [rowsMax, [...held.queues], [...held.sequences]],
     )
-    sent = await sendRows(relay.client, rows as Row[])
-    await recordOutcomes(table, client, sent)
+    const { free, blocked } = await separateBlockedRows(client, table, rows as Row[])
+    batch = { sent: await sendRows(relay.client, free), blocked }
+    await recordOutcomes(table, client, batch.sent)
     await client.query('commit')
     isClean = true
   } finally {
@@ -155,8 +195,8 @@ async function forwardBatch(relay: Relay, heldQueues: readonly string[]): Promis
   }
   // Report refusals after the commit, so that a callback that throws cannot undo marking the row as
   // refused (OUTBOX-3).
-  for (const { task, error } of sent) if (error && isRefusal(error)) onRefused(task, error)
-  return sent
+  for (const { task, error } of batch.sent) if (error && isRefusal(error)) onRefused(task, error)
+  return batch
 }
 
 async function recordOutcomes(
@@ -175,17 +215,6 @@ async function recordOutcomes(
     await client.query(`update ${table} set refused = $2 where id = $1`, [row.id, reason])
   }
 }
-
-const isRefusal = ({ tryAgain, code }: SchedulerError): boolean =>
-  tryAgain === 'no' && !relayErrorCodes.has(code)
-
-/** These errors are not the task's fault: its row is retried until the cause is fixed. */
-const relayErrorCodes: ReadonlySet<string> = new Set([
-  'CLOSED',
-  'INTERNAL',
-  'PERMISSION_DENIED',
-  'UNAUTHENTICATED',
-])
 
 function reportRefused(task: TaskInput, error: SchedulerError): void {
   logError(`outbox: task ${task.taskId} is refused:`, error)

@@ -4,9 +4,11 @@
 import type { SchedulerClient } from '../client.ts'
 import { isQuotaError, SchedulerError } from '../base/errors.ts'
 import { payloadOf } from '../base/field-codecs.ts'
+import { defaultBatchLimits } from '../calls/options.ts'
 import type { Task, TaskInput } from '../generated/types.ts'
 import { toRefusal, parseOutboxTask } from './outbox-rows.ts'
-import { wireTaskOf } from '../tasks/task-codec.ts'
+import { isSameSequence, type Row } from './outbox-sequences.ts'
+import { estimateTaskBytes, wireTaskOf } from '../tasks/task-codec.ts'
 import { msOf, wireTime } from '../base/wire-values.ts'
 
 /**
@@ -15,24 +17,30 @@ import { msOf, wireTime } from '../base/wire-values.ts'
  */
 export type OutboxClient = Pick<SchedulerClient, 'batchCreateTasks'> & Partial<SchedulerClient>
 
-export interface Row {
-  readonly id: string
-  readonly request_id: string
-  /** The JSON as it is stored. */
-  readonly task: string
-}
-
 export interface Sent {
   readonly row: Row
   readonly task: TaskInput
+  /** The estimated size of the task in a request. */
+  readonly bytes: number
   error: SchedulerError | undefined
 }
+
+export const isRefusal = ({ tryAgain, code }: SchedulerError): boolean =>
+  tryAgain === 'no' && !relayErrorCodes.has(code)
+
+/** These errors are not the task's fault: its row is retried until the cause is fixed. */
+const relayErrorCodes: ReadonlySet<string> = new Set([
+  'CLOSED',
+  'INTERNAL',
+  'PERMISSION_DENIED',
+  'UNAUTHENTICATED',
+])
 
 /** The results are in the order of the rows. */
 export async function sendRows(client: OutboxClient, rows: readonly Row[]): Promise<Sent[]> {
   const all = rows.map(parseRow)
   const readable = all.filter(({ error }) => error === undefined)
-  await send(client, readable)
+  await sendInTurns(client, splitIntoRequests(readable))
   // One invalid task can fail a whole request, which gives all its tasks the same error. Resend
   // such tasks one by one to find out which is at fault.
   const blamed = groupByError(
@@ -40,7 +48,9 @@ export async function sendRows(client: OutboxClient, rows: readonly Row[]): Prom
     ({ code, message }) => code === 'INVALID_ARGUMENT' && message,
   )
   const suspects = blamed.filter((group) => group.length > 1).flat()
-  await Promise.all(suspects.map((one) => send(client, [one])))
+  const bySequence = Map.groupBy(suspects, ({ row }) => row.sequence?.name ?? row.id)
+  const singles = [...bySequence.values()].map((group) => group.map((one) => [one]))
+  await Promise.all(singles.map((turns) => sendInTurns(client, turns)))
   const full = groupByError(readable, (error) => isQuotaError(error) && buildQuotaKey(error))
   await Promise.all(full.map((group) => fillRemainingQuota(client, group)))
   const taken = readable.filter(({ error }) => error?.code === 'TASK_EXISTS')
@@ -55,10 +65,50 @@ function parseRow(row: Row): Sent {
     // If the task has a dedupe or ordering key, the server derives its id from the request id.
     const isNamedByServer = stored.dedupe !== undefined || Boolean(stored.orderingKey)
     task = isNamedByServer ? stored : { ...task, ...stored }
-    wireTaskOf(task)
-    return { row, task, error: undefined }
+    return { row, task, bytes: estimateTaskBytes(wireTaskOf(task)), error: undefined }
   } catch (error) {
-    return { row, task, error: toRefusal(error) }
+    return { row, task, bytes: 0, error: toRefusal(error) }
+  }
+}
+
+/**
+ * The client divides a large call into concurrent requests, which may overtake each other. So a
+ * batch with several rows of one sequence is divided here, into calls that fit into one request.
+ */
+function splitIntoRequests(all: readonly Sent[]): (readonly Sent[])[] {
+  const names = new Set(all.map(({ row }) => row.sequence?.name ?? row.id))
+  if (names.size === all.length) return [all]
+  const requests: Sent[][] = []
+  let bytes = 0
+  for (const one of all) {
+    const last = requests.at(-1)
+    bytes += one.bytes
+    if (last && last.length < defaultBatchLimits.tasksMax && bytes <= defaultBatchLimits.bytesMax)
+      last.push(one)
+    else {
+      requests.push([one])
+      bytes = one.bytes
+    }
+  }
+  return requests
+}
+
+/**
+ * Sends one part after the other. If a row has to be tried again, the later rows of its sequence
+ * are not sent, and wait with its error.
+ */
+async function sendInTurns(
+  client: OutboxClient,
+  turns: readonly (readonly Sent[])[],
+): Promise<void> {
+  const waiting: Sent[] = []
+  for (const turn of turns) {
+    for (const one of turn) {
+      one.error = waiting.find(({ row }) => isSameSequence(row.sequence, one.row.sequence))?.error
+    }
+    const free = turn.filter(({ error }) => error === undefined)
+    await send(client, free)
+    waiting.push(...free.filter(({ error }) => error !== undefined && !isRefusal(error)))
   }
 }
 
@@ -104,7 +154,7 @@ async function fillRemainingQuota(client: OutboxClient, refused: readonly Sent[]
     // For a quota in bytes we do not know how many tasks fit, so try half of them.
     const count = limit === 'max_payload_bytes' ? Math.floor(waiting.length / 2) : room
     const oldest = waiting.slice(0, Math.min(count, waiting.length - 1))
-    await send(client, oldest)
+    await sendInTurns(client, splitIntoRequests(oldest))
     waiting = oldest.filter(({ error }) => error !== undefined && isQuotaError(error))
   }
 }

@@ -10,6 +10,7 @@ import {
   job,
   outboxSchema,
   type SchedulerClient,
+  SchedulerError,
   type TaskInput,
   unchecked,
 } from '#sdk'
@@ -62,6 +63,19 @@ async function left({ pool }: Outbox): Promise<(string | null)[]> {
   const query = 'select refused from schedd_outbox order by id'
   const { rows } = await pool.query<{ refused: string | null }>(query)
   return rows.map(({ refused }) => refused)
+}
+
+/** Returns a client that notes the label `step` of each task that it has created. */
+function noteSteps({ client }: Outbox, steps: string[]): Pick<SchedulerClient, 'batchCreateTasks'> {
+  return {
+    async batchCreateTasks(tasks, options) {
+      const results = await client.batchCreateTasks(tasks, options)
+      steps.push(
+        ...tasks.flatMap(({ labels }, at) => (results[at]?.error ? [] : (labels?.['step'] ?? ''))),
+      )
+      return results
+    },
+  }
 }
 
 const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
@@ -254,6 +268,68 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     await transaction(outbox, [{ ...reminders[0], delayMs: 2 * delayMs }])
     await relay.forward()
     assert.match((await left(outbox)).join(), /^REQUEST_REUSED: .* differs in its time/)
+  },
+
+  // If this broke, an order's cancel could run before its creation (OUTBOX-6).
+  'a second relay passes a slow one only with the rows of other keys': async (outbox) => {
+    const { pool, webhook, connect } = outbox
+    await pool.query('delete from schedd_outbox')
+    const kinds: Readonly<Record<string, TaskInput>> = {
+      order: { orderingKey: 'kundé <7>', payload: '\0' },
+      edit: { dedupe: { key: 'page', onConflict: 'DEBOUNCE' } },
+      id: { taskId: 'replaced', ifExists: 'REPLACE' },
+    }
+    const write = (step: string, fields: TaskInput) =>
+      transaction(outbox, [{ webhook, delayMs, labels: { step }, ...fields }])
+    for (const round of [1, 2]) {
+      for (const [kind, fields] of Object.entries(kinds)) await write(`${kind}-${round}`, fields)
+    }
+    // Another language's writer escapes the key, and spells out the defaults.
+    const row = {
+      webhook,
+      delayMs,
+      labels: { step: 'order-3' },
+      namespace: 'default',
+      queue: 'default',
+    }
+    const text = String.raw`{"orderingKey": "kund\u00e9 \u003c7>", ${JSON.stringify(row).slice(1)}`
+    await pool.query('insert into schedd_outbox (task) values ($1)', [text])
+    await write('other', { orderingKey: 'other' })
+    await write('plain', {})
+    const steps: string[] = []
+    const client = noteSteps(outbox, steps)
+    const second = createOutboxRelay({ connect, client, rowsMax: 2 })
+    const batchCreateTasks: SchedulerClient['batchCreateTasks'] = async (...call) => {
+      for (let round = 0; round < 3; round++) assert.deepEqual((await second.forward()).left, [])
+      return await client.batchCreateTasks(...call)
+    }
+    await createOutboxRelay({ connect, client: { batchCreateTasks }, rowsMax: 3 }).forward()
+    while ((await left(outbox)).length > 0) await second.forward()
+    assert.equal(steps.join(), 'other,plain,order-1,edit-1,id-1,order-2,edit-2,id-2,order-3')
+  },
+
+  'a row that keeps failing holds up only its key, and a refused one nothing': async (outbox) => {
+    const { webhook, connect, pool } = outbox
+    // Three of these rows fill a request, so the fourth is sent after them, or not at all.
+    const stuck = { webhook, delayMs, orderingKey: 'stuck', payload: 'x'.repeat(250_000) }
+    const other = { webhook, delayMs, orderingKey: 'other' }
+    await transaction(outbox, [
+      ...['a', 'b', 'c', 'd'].map((step) => ({ ...stuck, labels: { step } })),
+      { ...other, webhook: 'nowhere' },
+      { ...other, labels: { step: 'other' } },
+    ])
+    const steps: string[] = []
+    const client = noteSteps(outbox, steps)
+    const error = new SchedulerError('INTERNAL', 'a fault', { tryAgain: 'no', answered: true })
+    const batchCreateTasks: SchedulerClient['batchCreateTasks'] = async (tasks, options) =>
+      tasks[0]?.labels?.['step'] === 'a'
+        ? tasks.map(() => ({ taskId: '', error, existing: false, task: undefined }))
+        : await client.batchCreateTasks(tasks, options)
+    const options = { connect, rowsMax: 4, onRefused: () => {} }
+    await createOutboxRelay({ ...options, client: { batchCreateTasks } }).forward()
+    await createOutboxRelay({ ...options, client }).forward()
+    assert.equal(steps.join(), 'other,a,b,c,d')
+    assert.equal((await pool.query('delete from schedd_outbox')).rowCount, 1)
   },
 
   // If this broke, a backlog of digests would hold up every payment (OUTBOX-5).
