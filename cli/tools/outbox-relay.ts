@@ -12,6 +12,7 @@ import {
   isTlsError,
   lacksTls,
   PostgresConnection,
+  UnboundLogin,
 } from './postgres-connection.ts'
 
 export interface RelayOptions {
@@ -124,6 +125,9 @@ async function isReady(
 
 function findRemedy(error: unknown): string | undefined {
   if (lacksTls(error)) return 'turn on TLS in the server, or set sslmode=disable'
+  if (error instanceof UnboundLogin) {
+    return 'use TLS and scram-sha-256 in pg_hba.conf, or set channel_binding=prefer'
+  }
   if (isTlsError(error)) {
     return (
       'name the CA in sslrootcert and the host as its certificate does, ' +

@@ -60,3 +60,24 @@ test('no way of asking for a checked certificate falls back to less', () => {
   }
   assert.throws(() => isChecked('sslmode=verify'), /sslmode: "verify" is not/)
 })
+
+test('a security option is honoured or refused, in the string and in the environment', () => {
+  for (const [name, variable, value] of [
+    ['sslcrl', 'PGSSLCRL', 'root.crl'],
+    ['sslcrldir', 'PGSSLCRLDIR', 'lists'],
+    ['require_auth', 'PGREQUIREAUTH', 'scram-sha-256'],
+    ['requirepeer', 'PGREQUIREPEER', 'postgres'],
+    ['requiressl', 'PGREQUIRESSL', '1'],
+    ['gssencmode', 'PGGSSENCMODE', 'require'],
+    ['sslcertmode', 'PGSSLCERTMODE', 'require'],
+    ['service', 'PGSERVICE', 'shop'],
+  ] as const) {
+    assert.throws(() => plan(`host=a ${name}=${value}`), new RegExp(`"${name}" is not supported`))
+    assert.throws(() => plan('host=a', { [variable]: value }), new RegExp(`${variable} is not`))
+  }
+  const env = { PGCHANNELBINDING: 'require', PGGSSENCMODE: 'require' }
+  const text = 'host=a gssencmode=disable sslmode=require ssl_min_protocol_version=TLSv1.3'
+  const expected = { needsChannelBinding: true, ssl: { minVersion: 'TLSv1.3' } }
+  assert.partialDeepStrictEqual(plan(text, env), [[expected]])
+  assert.throws(() => plan('host=a channel_binding=required'), /is not a valid value/)
+})

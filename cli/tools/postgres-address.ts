@@ -7,7 +7,7 @@ import { isIP } from 'node:net'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { unescape } from 'node:querystring'
-import type { ConnectionOptions } from 'node:tls'
+import type { ConnectionOptions, SecureVersion } from 'node:tls'
 import type { ClientConfig } from 'pg'
 import { readFileBytes } from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
@@ -15,8 +15,13 @@ import { UsageError } from '../process/failure.ts'
 /** Connection parameters by their names in libpq, such as `host` and `sslmode`. */
 export type Parameters = Readonly<Partial<Record<string, string>>>
 
+export interface ConnectionAttempt extends ClientConfig {
+  /** If true, the login fails unless it is bound to the TLS session, which `pg` only prefers. */
+  readonly needsChannelBinding?: boolean
+}
+
 /** The ways to connect to one host, in the order in which to try them. */
-export type HostAttempts = readonly ClientConfig[]
+export type HostAttempts = readonly ConnectionAttempt[]
 
 const urlPattern = new RegExp(
   /^postgres(?:ql)?(?:\+\w+)?:\/\/(?:([^/?#:]*)(?::([^/?#]*))?@)?/.source +
@@ -58,11 +63,8 @@ const passedOn = [
 const connectTimeoutSecondsDefault = 10
 
 export function planConnections(given: Parameters, env: Parameters): HostAttempts[] {
-  const get = (name: string): string => given[name] || env[`PG${name.toUpperCase()}`] || ''
-  if (given['service'] !== undefined) {
-    const why = 'the relay does not read pg_service.conf'
-    throw new UsageError('"service" is not supported', why, 'name the host and the database')
-  }
+  const get = (name: string): string => given[name] || env[toVariableName(name)] || ''
+  refuseUnsupported(given, env)
   const [names = [], addresses = [], ports = []] = ['host', 'hostaddr', 'port'].map((name) =>
     get(name).split(','),
   )
@@ -72,7 +74,8 @@ export function planConnections(given: Parameters, env: Parameters): HostAttempt
     throw new UsageError('the ports do not fit the hosts', why, 'write for example a:5432,b:5433')
   }
   const seconds = Number(get('connect_timeout'))
-  const common: ClientConfig = {
+  const common: ConnectionAttempt = {
+    ...planChannelBinding(get('channel_binding')),
     ...Object.fromEntries(Object.entries(given).filter(([name]) => passedOn.includes(name))),
     database: given['dbname'],
     connectionTimeoutMillis: 1_000 * (seconds > 0 ? seconds : connectTimeoutSecondsDefault),
@@ -88,6 +91,74 @@ export function planConnections(given: Parameters, env: Parameters): HostAttempt
     if (host.startsWith('/')) return [{ ...common, host, port, ssl: false }]
     return modes.map((ssl) => ({ ...common, host, port, ssl: ssl && { ...ssl, ...named } }))
   })
+}
+
+/** libpq's variables have no underscores, with one exception. */
+const toVariableName = (name: string): string =>
+  `PG${(name === 'connect_timeout' ? name : name.replaceAll('_', '')).toUpperCase()}`
+
+interface Unsupported {
+  /** The values that ask for nothing more than the relay does. */
+  readonly harmless?: readonly string[]
+  readonly why: string
+  readonly fix: string
+}
+
+const revocationLists: Unsupported = {
+  why: 'the relay does not check whether a certificate has been revoked',
+  fix: 'remove it, or connect through a proxy on this machine that checks it',
+}
+
+/** The parameters that the relay cannot honour. Ignoring one could weaken the connection. */
+const unsupported: Readonly<Record<string, Unsupported>> = {
+  service: {
+    why: 'the relay does not read pg_service.conf',
+    fix: 'name the host and the database',
+  },
+  sslcrl: revocationLists,
+  sslcrldir: revocationLists,
+  require_auth: {
+    why: 'the relay uses the method that the server asks for',
+    fix: 'use channel_binding=require or sslmode=verify-full instead',
+  },
+  requirepeer: { why: "the relay cannot tell who owns a socket's server", fix: 'remove it' },
+  requiressl: { harmless: ['0'], why: 'sslmode has replaced it', fix: 'write sslmode=verify-full' },
+  gssencmode: {
+    harmless: ['disable', 'prefer'],
+    why: 'the relay has no GSSAPI',
+    fix: 'use sslmode=verify-full instead',
+  },
+  sslcertmode: {
+    harmless: ['allow'],
+    why: 'the relay offers its certificate whenever it has one',
+    fix: 'remove it',
+  },
+}
+
+function refuseUnsupported(given: Parameters, env: Parameters): void {
+  for (const [name, { harmless = [], why, fix }] of Object.entries(unsupported)) {
+    const value = given[name] ?? env[toVariableName(name)]
+    if (!value || harmless.includes(value)) continue
+    const source = name in given ? `"${name}"` : toVariableName(name)
+    throw new UsageError(`${source} is not supported`, why, fix)
+  }
+}
+
+function planChannelBinding(mode: string): ConnectionAttempt {
+  if (mode === '' || mode === 'disable') return {}
+  if (mode === 'prefer') return { enableChannelBinding: true }
+  if (mode === 'require') return { enableChannelBinding: true, needsChannelBinding: true }
+  const why = 'the modes are disable, prefer and require'
+  throw new UsageError(`channel_binding: "${mode}" is not a valid value`, why, 'choose one of them')
+}
+
+const tlsVersions: readonly SecureVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3']
+
+function parseTlsVersion(name: string, text: string): SecureVersion | undefined {
+  const version = tlsVersions.find((one) => one.toLowerCase() === text.toLowerCase())
+  if (version !== undefined || text === '') return version
+  const why = `the versions are ${tlsVersions.join(', ')}`
+  throw new UsageError(`${name}: "${text}" is not a valid value`, why, 'choose one of them')
 }
 
 /** In libpq, these modes demand or prefer TLS, but may accept the certificate of any host. */
@@ -122,7 +193,16 @@ function listTlsModes(mode: string, get: (name: string) => string): (ConnectionO
   const ca = isSystem ? undefined : read('sslrootcert', 'root.crt')
   const cert = read('sslcert', 'postgresql.crt')
   const key = cert && read('sslkey', 'postgresql.key')
-  const full = { ca, cert, key, passphrase: get('sslpassword') || undefined }
+  const usualRevocations = join(homedir(), '.postgresql', 'root.crl')
+  if (ca && mode !== 'no-verify' && existsSync(usualRevocations)) {
+    const { why, fix } = revocationLists
+    throw new UsageError(`${usualRevocations} is not supported`, why, fix)
+  }
+  const [minVersion, maxVersion] = ['ssl_min_protocol_version', 'ssl_max_protocol_version'].map(
+    (name) => parseTlsVersion(name, get(name)),
+  )
+  const passphrase = get('sslpassword') || undefined
+  const full = { ca, cert, key, passphrase, minVersion, maxVersion }
   const unchecked = { ...full, rejectUnauthorized: false }
   // Anybody can get a certificate from a public CA, so without a CA of the user's own the name is
   // always checked too.

@@ -3,7 +3,7 @@
 
 import { Socket } from 'node:net'
 import { Client, type ClientConfig, DatabaseError } from 'pg'
-import type { HostAttempts } from './postgres-address.ts'
+import type { ConnectionAttempt, HostAttempts } from './postgres-address.ts'
 
 export interface ConnectionEvents {
   readonly onConnect: (description: string) => void
@@ -75,7 +75,7 @@ export class PostgresConnection {
     return undefined
   }
 
-  private async connect(config: ClientConfig): Promise<Open> {
+  private async connect(config: ConnectionAttempt): Promise<Open> {
     const socket = new Socket()
     const client = new Client({
       query_timeout: queryTimeoutMs,
@@ -90,7 +90,7 @@ export class PostgresConnection {
     })
     const place = `${client.host}:${client.port}`
     try {
-      await client.connect()
+      await (config.needsChannelBinding ? connectWithBinding(client) : client.connect())
       // With a single host, the relay's first query explains what is wrong with a replica.
       if (this.hosts.length > 1 && (await isReadOnly(client)))
         throw new Error(`${place} is read-only`)
@@ -102,6 +102,37 @@ export class PostgresConnection {
     this.events.onConnect(`${place}/${client.database}${describeTls(config)}`)
     return open
   }
+}
+
+/** The server has offered no login that `channel_binding=require` allows. */
+export class UnboundLogin extends Error {
+  constructor() {
+    super('the server does not offer a login with channel binding')
+  }
+}
+
+/**
+ * Logs in only by SCRAM with channel binding. `pg` would follow any server that asks for the plain
+ * password, or that lets it in without proving that it knows the password.
+ */
+async function connectWithBinding(client: Client): Promise<void> {
+  const { connection } = client
+  const refused = Promise.withResolvers<never>()
+  const refuse = (): void => {
+    refused.reject(new UnboundLogin())
+    connection.stream.destroy()
+  }
+  let isProven = false
+  // These listeners come before those that `connect` adds, so the password is never sent.
+  connection.on('authenticationCleartextPassword', refuse)
+  connection.on('authenticationMD5Password', refuse)
+  connection.on('authenticationSASL', ({ mechanisms }: { mechanisms: string[] }) => {
+    if (!mechanisms.includes('SCRAM-SHA-256-PLUS')) refuse()
+  })
+  // `pg` checks the proof in this message, and fails the login if it is wrong.
+  connection.on('authenticationSASLFinal', () => (isProven = true))
+  await Promise.race([refused.promise, client.connect()])
+  if (!isProven) throw new UnboundLogin()
 }
 
 async function isReadOnly(client: Client): Promise<boolean> {

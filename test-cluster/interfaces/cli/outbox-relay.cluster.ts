@@ -109,6 +109,10 @@ test('`schedctl outbox relay` turns rows into tasks', async (t) => {
   await t.test('an explicit sslmode checks the certificate, unless told otherwise', async () => {
     assert.match(await outcomeOf(url), /connected to \S+ without TLS/)
     assert.match(await outcomeOf(`${url}?sslmode=require`), /cannot start.*turn on TLS/s)
+    assert.match(
+      await outcomeOf(`${url}?channel_binding=require`),
+      /cannot start.*channel binding/s,
+    )
     const { uid, gid } = statSync(access)
     for (const [from, to] of Object.entries({ certificate: 'server.crt', key: 'server.key' })) {
       const path = join(dirname(access), to)
@@ -124,6 +128,9 @@ test('`schedctl outbox relay` turns rows into tasks', async (t) => {
       ['', /with TLS; its certificate is not checked/],
       ['sslmode=allow&uselibpqcompat=true', /with TLS;/],
       ['sslmode=no-verify', /with TLS;/],
+      ['sslmode=no-verify&channel_binding=require&ssl_min_protocol_version=TLSv1.3', /with TLS;/],
+      // The server lets this user in without a password, and so proves nothing.
+      ['user=postgres&channel_binding=require', /cannot start.*channel binding/s],
       ['sslmode=disable', /cannot start.*no encryption.*sslmode/s],
       ['sslmode=no-verify&host=127.0.0.1&hostaddr=127.0.0.1', /with TLS;/],
       ['sslmode=require', /cannot start.*self-signed.*sslrootcert.*no-verify/s],
