@@ -47,6 +47,8 @@ export interface AttemptBase {
 export interface WebhookAttempt extends AttemptBase {
   readonly webhook: WebhookRequest
   readonly message?: undefined
+  /** The value of the `task-stamp` header. The runs of schedules have none. */
+  readonly stamp?: string | undefined
 }
 
 /** A webhook attempt of a stored task, which also carries its target in encoded form. */

@@ -111,12 +111,19 @@ export function isFinal({ status, headers }: WireAnswer): boolean {
   return status >= 200 && status < 300 && !isLater
 }
 
-type StoredAnswer = Omit<WireAnswer, 'body'> & { readonly base64: string }
-
-export function serializeAnswer({ status, headers, body }: WireAnswer): string {
-  const stored: StoredAnswer = { status, headers, base64: Buffer.from(body).toString('base64') }
-  return JSON.stringify(stored)
+type StoredAnswer = Omit<WireAnswer, 'body'> & {
+  readonly base64: string
+  /** The stamp of the task that was answered (stamp.ts). */
+  readonly stamp?: string | undefined
 }
+
+export function serializeAnswer({ status, headers, body }: WireAnswer, stamp?: string): string {
+  const base64 = Buffer.from(body).toString('base64')
+  return JSON.stringify({ status, headers, base64, stamp } satisfies StoredAnswer)
+}
+
+export const parseStoredStamp = (text: string): string | undefined =>
+  (JSON.parse(text) as StoredAnswer).stamp
 
 export function parseStoredAnswer(text: string): WireAnswer {
   const { status, headers, base64 } = JSON.parse(text) as StoredAnswer

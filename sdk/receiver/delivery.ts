@@ -52,7 +52,7 @@ export function parseDelivery({ id, headers, body }: Received, signal: AbortSign
     headers,
     signal,
     contentType: getHeader(headers, 'content-type') ?? '',
-    attempt: readIntegerHeader(headers, 'task-attempt') || 1,
+    attempt: readAttempt(headers),
     fencingToken: readFencingToken(headers),
     scheduledTime: scheduled === undefined ? undefined : new Date(scheduled),
     scheduleId: getHeader(headers, 'schedule-id'),
@@ -73,6 +73,9 @@ function parseAwaitedHeader(header: string | undefined): AwaitedCounts | undefin
     unfinished: count('unfinished'),
   }
 }
+
+export const readAttempt = (headers: HeaderSource): number =>
+  readIntegerHeader(headers, 'task-attempt') || 1
 
 export const readFencingToken = (headers: HeaderSource): number =>
   readIntegerHeader(headers, 'task-fencing-token')

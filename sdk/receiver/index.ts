@@ -10,5 +10,12 @@ export type { PostgresClient } from './postgres-client.ts'
 export * from './postgres-store.ts'
 export * from './receiver.ts'
 export * from './redis-store.ts'
-export * from './signature.ts'
+export {
+  createVerifier,
+  SignatureError,
+  type SignatureFault,
+  type VerifiedWebhook,
+  type VerifierOptions,
+  type Verify,
+} from './signature.ts'
 export type { Claim, DedupeStore, Done, Result } from './store.ts'

@@ -14,7 +14,13 @@ import {
   type WireAnswer,
   buildWireAnswer,
 } from './answer.ts'
-import { type Delivery, parseDelivery, readFencingToken, type Received } from './delivery.ts'
+import {
+  type Delivery,
+  parseDelivery,
+  readAttempt,
+  readFencingToken,
+  type Received,
+} from './delivery.ts'
 import { getHeader } from './headers.ts'
 import {
   fetchHandler,
@@ -24,8 +30,8 @@ import {
   Refusal,
   type Respond,
 } from './http-adapters.ts'
-import { runOnce } from './run-once.ts'
-import { createVerifier, SignatureError, type Verify } from './signature.ts'
+import { createStampVerifier, createVerifier, SignatureError, type Verify } from './signature.ts'
+import { readStamp, runOncePerTask } from './stamp.ts'
 import type { DedupeStore, Done, Result } from './store.ts'
 
 export interface ReceiverOptions<Context> {
@@ -96,6 +102,8 @@ const retryAfterSeconds = 1
 export function createReceiver<Context>(options: ReceiverOptions<Context>): Receiver {
   const settings = { ...defaults, ...options }
   const verify = chooseVerifier(options)
+  const isSigned =
+    options.secrets === 'UNSIGNED' ? () => true : createStampVerifier(options.secrets)
   let requestCount = 0
   const respond: Respond = async ({ headers, read }) => {
     if (requestCount >= settings.requestsMax) return busy('too many requests at the same time')
@@ -103,7 +111,10 @@ export function createReceiver<Context>(options: ReceiverOptions<Context>): Rece
     try {
       const body = await read(settings.bodyBytesMax)
       const { id } = verify(headers, body)
-      return await handleOnce(settings, { id, headers, body })
+      // Whoever replays a request must not have it run again by changing its stamp.
+      const given = readStamp(headers)
+      const stamp = given !== undefined && isSigned(headers, given) ? given : undefined
+      return await handleOnce(settings, { id, headers, body }, stamp)
     } catch (error) {
       if (error instanceof Refusal) return textResponse(error.status, error.message)
       if (error instanceof SignatureError) return textResponse(401, error.message)
@@ -118,6 +129,7 @@ export function createReceiver<Context>(options: ReceiverOptions<Context>): Rece
 async function handleOnce<Context>(
   settings: ReceiverOptions<Context> & typeof defaults,
   received: Received,
+  stamp: string | undefined,
 ): Promise<WireAnswer> {
   const { scope = '', store, workMsMax, waitMsMax, onError = logTaskError } = settings
   const report = guardCallback('onError', onError)
@@ -129,11 +141,14 @@ async function handleOnce<Context>(
       () => settings.handle(delivery, context),
     )
     const answer = await buildWireAnswer(returned, (why) => report(new TypeError(why), delivery.id))
-    return { answer: serializeAnswer(answer), final: isFinal(answer) }
+    return { answer: serializeAnswer(answer, stamp), final: isFinal(answer) }
   }
   try {
     const claim = { key: `${scope}${received.id}`, token: readFencingToken(received.headers) }
-    return resultToResponse(await runOnce({ ...claim, store, work, workMsMax, waitMsMax }))
+    const task = { stamp, attempt: readAttempt(received.headers) }
+    return resultToResponse(
+      await runOncePerTask({ ...claim, store, work, workMsMax, waitMsMax }, task),
+    )
   } catch (error) {
     report(error, received.id)
     return textResponse(500, 'the work failed; it can be tried again')

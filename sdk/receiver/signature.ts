@@ -83,6 +83,21 @@ export function createVerifier(options: VerifierOptions): Verify {
   }
 }
 
+/** Creates a function that says whether the stamp of a verified request is signed too. */
+export function createStampVerifier(
+  secrets: readonly string[],
+): (headers: HeaderSource, stamp: string) => boolean {
+  const keys = secrets.map(parseSecret)
+  return (headers, stamp) => {
+    const [id, timestamp] = ['webhook-id', 'webhook-timestamp'].map((name) =>
+      getHeader(headers, name),
+    )
+    const signed = Buffer.from(`${id}.stamp-${timestamp}.${stamp}`)
+    const signatures = getHeader(headers, 'task-stamp-signature')?.split(' ', signaturesMax) ?? []
+    return signatures.some((signature) => keys.some((matches) => matches(signed, signature)))
+  }
+}
+
 const toBytes = (body: Uint8Array | string): Uint8Array =>
   typeof body === 'string' ? Buffer.from(body) : body
 

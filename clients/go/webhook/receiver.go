@@ -115,7 +115,7 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		return
 	}
 	delivery := newDelivery(id, request.Header, body)
-	answer, err := r.runOnce(request.Context(), r.config.Scope+id, delivery)
+	answer, err := r.runOncePerTask(request.Context(), r.config.Scope+id, delivery)
 	if err == nil {
 		err = replay(w, answer)
 	}
@@ -154,12 +154,15 @@ func (r *Receiver) authenticate(w http.ResponseWriter, request *http.Request) (i
 	return id, body, id != ""
 }
 
-// runOnce runs the handler through the store. While another attempt holds the key it retries, until
+// timedWork is [Work] with a context that ends after Config.Timeout.
+type timedWork func(ctx context.Context, tx *sql.Tx) (answer string, isFinal bool, err error)
+
+// runOnce runs the work through the store. While another attempt holds the key it retries, until
 // Config.Wait has passed or the sender hangs up.
-func (r *Receiver) runOnce(sender context.Context, key string, delivery Delivery) (string, error) {
+func (r *Receiver) runOnce(sender context.Context, key string, token int64, work timedWork) (string, error) {
 	giveUpAt := time.Now().Add(r.config.Wait)
 	for pause := pollFirst; ; pause = min(2*pause, pollMax) {
-		answer, err := r.tryOnce(context.WithoutCancel(sender), key, delivery)
+		answer, err := r.tryOnce(context.WithoutCancel(sender), key, token, work)
 		if !errors.Is(err, ErrBusy) || time.Until(giveUpAt) < pause {
 			return answer, err
 		}
@@ -171,28 +174,31 @@ func (r *Receiver) runOnce(sender context.Context, key string, delivery Delivery
 	}
 }
 
-func (r *Receiver) tryOnce(ctx context.Context, key string, delivery Delivery) (string, error) {
+func (r *Receiver) tryOnce(ctx context.Context, key string, token int64, work timedWork) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.config.Timeout)
 	defer cancel()
-	work := func(tx *sql.Tx) (answer string, isFinal bool, err error) {
-		defer func() {
-			if cause := recover(); cause != nil {
-				err = fmt.Errorf("panic: %v\n%s", cause, debug.Stack())
-			}
-		}()
-		delivery.Tx = tx
-		response, err := r.config.Handler(ctx, &delivery)
-		if err != nil {
-			return "", false, err
+	return r.config.Store.Once(ctx, key, token, func(tx *sql.Tx) (string, bool, error) { return work(ctx, tx) })
+}
+
+// handle calls the handler, and returns its response in the form that the store holds.
+func (r *Receiver) handle(ctx context.Context, tx *sql.Tx, delivery Delivery, stamp string) (answer string, isFinal bool, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("panic: %v\n%s", cause, debug.Stack())
 		}
-		stored, warning := toStoredResponse(response)
-		if warning != nil {
-			r.config.OnError(delivery.ID, warning)
-		}
-		encoded, err := json.Marshal(stored)
-		return string(encoded), stored.isFinal(), err
+	}()
+	delivery.Tx = tx
+	response, err := r.config.Handler(ctx, &delivery)
+	if err != nil {
+		return "", false, err
 	}
-	return r.config.Store.Once(ctx, key, delivery.FencingToken, work)
+	stored, warning := toStoredResponse(response)
+	if warning != nil {
+		r.config.OnError(delivery.ID, warning)
+	}
+	stored.Stamp = stamp
+	encoded, err := json.Marshal(stored)
+	return string(encoded), stored.isFinal(), err
 }
 
 // guardOnError drops a panic of OnError, which would otherwise roll back completed work.

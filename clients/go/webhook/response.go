@@ -34,6 +34,8 @@ type storedResponse struct {
 	Status  int               `json:"status"`
 	Headers map[string]string `json:"headers"`
 	Body    []byte            `json:"base64"`
+	// Stamp is that of the task that was answered (stamp.go).
+	Stamp string `json:"stamp,omitempty"`
 }
 
 // toStoredResponse applies the defaults. The handler has already done its work, so an invalid status is
@@ -42,7 +44,7 @@ func toStoredResponse(response *Response) (stored storedResponse, warning error)
 	if response == nil {
 		response = &Response{}
 	}
-	stored = storedResponse{response.Status, map[string]string{}, []byte{}}
+	stored = storedResponse{Status: response.Status, Headers: map[string]string{}, Body: []byte{}}
 	stored.Body = append(stored.Body, response.Body[:min(len(response.Body), bodyBytesMax)]...)
 	if stored.Status < 200 || stored.Status > 599 {
 		if stored.Status != 0 {

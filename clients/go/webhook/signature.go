@@ -81,17 +81,24 @@ func (v *Verifier) Verify(header http.Header, body []byte) (id string, err error
 	if len(signatures) > signaturesMax {
 		return "", fmt.Errorf("%w: more than %d signatures", ErrHeaderMalformed, signaturesMax)
 	}
-	signed := append([]byte(id+"."+timestamp+"."), body...)
+	if !v.matches(append([]byte(id+"."+timestamp+"."), body...), signatures) {
+		return "", fmt.Errorf("%w: no signature matches any of the secrets", ErrNoMatch)
+	}
+	return id, nil
+}
+
+// matches reports whether one of the signatures was made with one of the secrets.
+func (v *Verifier) matches(signed []byte, signatures []string) bool {
 	for _, signature := range signatures {
 		version, encoded, _ := strings.Cut(signature, ",")
 		decoded := decodeBase64(encoded)
 		for _, matches := range v.keys {
 			if matches(signed, version, decoded) {
-				return id, nil
+				return true
 			}
 		}
 	}
-	return "", fmt.Errorf("%w: no signature matches any of the secrets", ErrNoMatch)
+	return false
 }
 
 func (v *Verifier) checkTime(timestamp string) error {

@@ -1,7 +1,7 @@
 // The headers of a webhook request. A user's header can never replace one of schedd's other than
 // `User-Agent`, set a hop-by-hop header, or inject a line break.
 
-import type { SigningKey } from '#engine/catalog/secrets/signing-key'
+import type { SignedHead, SigningKey } from '#engine/catalog/secrets/signing-key'
 import { version } from '#engine/kernel/version'
 import type { WebhookAttempt } from '../attempt.ts'
 
@@ -78,6 +78,12 @@ export function buildWebhookHeaders(
     const signatures = keys.map((key) => key.sign({ id, timestamp }, webhook.body))
     headers.push('webhook-signature', signatures.join(' '))
   }
+  if (attempt.stamp !== undefined) {
+    headers.push('task-stamp', attempt.stamp)
+    if (keys.length > 0) {
+      headers.push('task-stamp-signature', signStamp(attempt.stamp, { id, timestamp }, keys))
+    }
+  }
   if (attempt.maxAttempts > 0) headers.push('task-max-attempts', `${attempt.maxAttempts}`)
   if (attempt.scheduleId !== '') headers.push('schedule-id', attempt.scheduleId)
   if (attempt.awaited !== undefined) headers.push('task-awaited', attempt.awaited)
@@ -91,6 +97,21 @@ export function buildWebhookHeaders(
     headers.push('content-type', webhook.contentType)
   }
   return addUserHeaders(headers, webhook.headers)
+}
+
+/**
+ * Standard Webhooks signs no further headers. Without a signature of its own, whoever replays a
+ * request could have it run again by changing its stamp. The signed time is no number, so that this
+ * signature cannot pass for that of a request.
+ */
+function signStamp(
+  stamp: string,
+  { id, timestamp }: SignedHead,
+  keys: readonly SigningKey[],
+): string {
+  const head = { id, timestamp: `stamp-${timestamp}` }
+  const bytes = Buffer.from(stamp)
+  return keys.map((key) => key.sign(head, bytes)).join(' ')
 }
 
 /**

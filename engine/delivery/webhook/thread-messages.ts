@@ -108,6 +108,7 @@ export type StartFields = [
   renewedKey: string | null,
   isRepeatable: boolean,
   needsNewConnection: boolean,
+  stamp: string | null,
 ]
 
 export type Order = CutFields | StartFields
@@ -166,6 +167,7 @@ export function toStartFields(
     attempt.renewedKey ?? null,
     attempt.isRepeatable === true,
     attempt.needsNewConnection === true,
+    attempt.stamp ?? null,
   ]
 }
 
@@ -184,6 +186,7 @@ export function fromStartFields(f: StartFields, trust: LeaseDeadline | undefined
     timeoutMs: f[10],
     isRepeatable: f[18],
     needsNewConnection: f[19],
+    stamp: f[20] ?? undefined,
     trust,
     connectionsMax: f[16] ?? undefined,
     webhook: buildStoredRequest(readWebhookTarget(f[11]), {

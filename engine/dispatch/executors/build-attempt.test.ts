@@ -189,3 +189,18 @@ test('a message with new content gets a stamp of its own (CONTENT-2)', () => {
   })
   assert.equal(new Set(stamps).size, 3)
 })
+
+test('a webhook is stamped by its creation and by the restores so far, unless it is a run (RECEIVER-15)', () => {
+  const { lease } = buildTask({})
+  const origin = { scheduleKey: 'n/s', nominalMs: 3 }
+  const changes = [
+    {},
+    { createdAtMs: 8, number: 2 },
+    { lease: { ...lease, token: 2 ** 32 + 7 } },
+    { extra: { cause: { task: { createdAtMs: 4, number: 3 } } } },
+    { origin },
+    { extra: { cause: { task: { origin } } } },
+  ] as Partial<TaskRecord>[]
+  const stamps = changes.map((one) => buildWebhook({}, one)).map((one) => one.webhook && one.stamp)
+  assert.deepEqual(stamps, ['0:0-1', '0:8-2', '1:0-1', '0:4-3', undefined, undefined])
+})

@@ -69,6 +69,7 @@ export function buildAttempt(
         hasTimeForRetry(task, lease.deadlineMs) &&
         !(context.rules && mayEndUnanswered(context.rules)),
       needsNewConnection: task.attempts.some(isStaleConnection),
+      stamp: buildWebhookStamp(task, lease.token),
       webhook: buildStoredRequest(target, { body, contentType, trace }),
     })
   }
@@ -95,6 +96,20 @@ function buildCreationStamp(task: TaskRecord): string {
   const run = origin?.run
   const isRegularRun = run?.source === 'SCHEDULE' || run?.source === 'CATCHUP'
   return isRegularRun ? String(run.scheduleNumber) : `${createdAtMs}-${number}`
+}
+
+/** A restore and a forced recovery raise the fencing tokens by this much (BACKUP-6). */
+const tokensPerGeneration = 2 ** 32
+
+/**
+ * Builds the stamp by which a receiver tells a task from an earlier one with its id (RECEIVER-15).
+ * It is derived from the record, so that nobody has to remember the ids of removed tasks.
+ */
+function buildWebhookStamp(task: TaskRecord, token: number): string | undefined {
+  const { createdAtMs, number, origin } = task.extra?.cause?.task ?? task
+  // A run's id names its time, so a run that is created again is still the same run.
+  if (origin !== undefined) return undefined
+  return `${Math.floor(token / tokensPerGeneration)}:${createdAtMs}-${number}`
 }
 
 /** Formats the outcomes of the tasks that a task waited for as an RFC 8941 dictionary. */

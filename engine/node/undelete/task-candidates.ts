@@ -10,6 +10,7 @@ import {
   hasEnded,
   idOf,
   isKnownDone,
+  mayKeyBeUsed,
   sumTally,
   type TaskRecord,
   taskStates,
@@ -17,6 +18,7 @@ import {
   listLineage,
   occurrenceKey,
 } from '#machine'
+import { splitSpec } from '#engine/shard/codec/spec-parts'
 import type { TaskCandidate } from './candidates.ts'
 import { chooseDueMs, findGroupBarrier } from './past-tasks.ts'
 import type { ReplayedShard } from './replayed-shard.ts'
@@ -172,6 +174,10 @@ function describeProgress(task: TaskRecord): string | undefined {
   if (extra?.steps !== undefined) return 'it had stored steps'
   if (extra?.earlySignals !== undefined) return 'it had got signals'
   if (extra?.family?.started !== undefined) return 'its handler had started children'
+  // The new task gets another stamp, so its receiver would not take it for a repeat (RECEIVER-15).
+  if (mayKeyBeUsed(task) && splitSpec(task.definition.spec).webhook !== undefined) {
+    return 'its receiver may have processed an earlier attempt'
+  }
   return extra?.family?.before?.state === 'FORCED' ? 'it had been told to run now' : undefined
 }
 

@@ -14,6 +14,10 @@ interface Attempt {
   readonly token: number
   /** If true, the request is signed with a secret that the receiver does not have. */
   readonly forged?: boolean
+  readonly stamp?: string
+  /** The stamp that was signed, if somebody has changed it since. */
+  readonly signedStamp?: string
+  readonly attempt?: number
 }
 
 interface Expected {
@@ -37,10 +41,18 @@ const secrets = [secret]
 const payload = '{ "spaces":  "are signed too" }'
 const respond = (text: string): Outcome => ({ type: 'respond', status: 200, headers: {}, text })
 
-async function deliver(url: string, { id, token, forged }: Attempt): Promise<Required<Expected>> {
+async function deliver(url: string, sent: Attempt): Promise<Required<Expected>> {
+  const { id, token, forged, stamp, signedStamp = stamp, attempt = 1 } = sent
   const seconds = Math.floor(systemClock.wallMs() / 1_000)
   const hmac = createHmac('sha256', forged === true ? Buffer.alloc(32, 2) : key)
+  const stampHmac = createHmac('sha256', key).update(`${id}.stamp-${seconds}.${signedStamp}`)
+  const stamped = {
+    'task-stamp': stamp ?? '',
+    'task-stamp-signature': `v1,${stampHmac.digest('base64')}`,
+  }
   const headers = {
+    ...(stamp === undefined ? {} : stamped),
+    'task-attempt': `${attempt}`,
     'content-type': 'application/json',
     'webhook-id': id,
     'webhook-timestamp': `${seconds}`,
@@ -121,6 +133,11 @@ export const receiverCases: readonly Case[] = [
       const run = await s.started()
       assert.deepEqual([run.taskId, run.attempt, run.payload], ['a.b', 1, 'ü'])
       await s.finish(run, respond('thanks'))
+      assert.equal((await s.ended('a.b')).state, 'COMPLETED')
+      // A new task with that id is no repeat.
+      await s.admin.deleteTask('a.b')
+      await s.admin.createTask({ taskId: 'a.b', webhook: url, payload: 'ü' })
+      await s.finish(await s.started(2), respond('thanks again'))
       assert.equal((await s.ended('a.b')).state, 'COMPLETED')
     },
   },

@@ -19,12 +19,19 @@ from schedd._receiver.answer import (
     Response,
     build_response,
     build_text_response,
+    is_of_another_task,
     parse_stored_response,
     serialize_response,
 )
 from schedd._receiver.claims import Busy, Done, Result, Stale
 from schedd._receiver.delivery import Delivery
-from schedd._receiver.signature import Headers, SignatureError, Verifier, normalize_headers
+from schedd._receiver.signature import (
+    Headers,
+    SignatureError,
+    Verifier,
+    normalize_headers,
+    read_stamp,
+)
 from schedd._tracing import process_span
 
 POLL_SECONDS_MIN = 0.02
@@ -95,7 +102,7 @@ class AsyncReceiver[Context]:
         if not self._slots.acquire(blocking=False):
             return build_text_response(503, "too many requests at the same time")
         try:
-            result = await self._run_once(delivery)
+            result = await self._run_once_per_task(delivery)
             if isinstance(result, Busy):
                 return build_text_response(503, "another attempt is at work")
             if isinstance(result, Stale):
@@ -109,25 +116,52 @@ class AsyncReceiver[Context]:
         finally:
             self._slots.release()
 
-    async def _run_once(self, delivery: Delivery) -> Result:
-        key = self._scope + delivery.headers["webhook-id"]
+    async def _run_once_per_task(self, delivery: Delivery) -> Result:
+        """Runs the handler once for the delivery's task, with the keys of sdk/receiver/stamp.ts.
+
+        The first task with an id is stored under that id, where a delivery without a stamp finds it
+        too. A later task gets a key of its own.
+        """
+        key, token = self._scope + delivery.headers["webhook-id"], delivery.fencing_token
+        stamp = read_stamp(delivery.headers, self._verifier)
+
+        async def work(context: Context) -> Done:
+            return await self._work(delivery, context, stamp)
+
+        async def do_nothing(_: Context) -> Done:
+            return Done("", is_final=False)
+
+        if stamp is None:
+            return await self._run_once(key, token, work)
+        own_key = f"{key}/{stamp.partition(':')[2]}"
+        if delivery.attempt_number > 1:
+            # The first task's record may have expired since our own was written.
+            earlier = await self._run_once(own_key, token, do_nothing)
+            if not isinstance(earlier, Done) or earlier.answer:
+                return earlier
+        result = await self._run_once(key, token, work)
+        if isinstance(result, Done) and is_of_another_task(result.answer, stamp):
+            return await self._run_once(own_key, token, work)
+        return result
+
+    async def _run_once(
+        self, key: str, token: int, work: Callable[[Context], Awaitable[Done]]
+    ) -> Result:
         ends, pause = time.monotonic() + self._wait_seconds, POLL_SECONDS_MIN
         while True:
-            result = await self._store.once(
-                key, delivery.fencing_token, lambda context: self._work(delivery, context)
-            )
+            result = await self._store.once(key, token, work)
             if not isinstance(result, Busy) or time.monotonic() + pause > ends:
                 return result
             await sleep(pause)
             pause = min(2 * pause, POLL_SECONDS_MAX)
 
-    async def _work(self, delivery: Delivery, context: Context) -> Done:
+    async def _work(self, delivery: Delivery, context: Context, stamp: str | None) -> Done:
         refuse_generator(self._handler)
         timed = replace(delivery, deadline=time.monotonic() + self._work_seconds)
         with process_span("process", delivery.headers, {"schedd.task.id": delivery.task_id}):
             returned = await run_handler(lambda: self._handler(timed, context), self._work_seconds)
         response = build_response(returned, lambda why: self._report(ValueError(why), delivery))
-        return Done(serialize_response(response), response.is_final)
+        return Done(serialize_response(response, stamp), response.is_final)
 
     def _report(self, error: Exception, delivery: Delivery) -> None:
         if self._on_error is None:

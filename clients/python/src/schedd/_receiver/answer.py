@@ -77,10 +77,17 @@ def build_text_response(status: int, text: str) -> Response:
     return Response(status, {"content-type": TEXT, **wait}, text.encode())
 
 
-def serialize_response(response: Response) -> str:
+def serialize_response(response: Response, stamp: str | None = None) -> str:
     """Serializes a response in the TypeScript receiver's format, so both can share a table."""
     body = base64.b64encode(response.body).decode()
-    return json.dumps({"status": response.status, "headers": response.headers, "base64": body})
+    stored = {"status": response.status, "headers": response.headers, "base64": body}
+    return json.dumps(stored if stamp is None else {**stored, "stamp": stamp})
+
+
+def is_of_another_task(answer: str, stamp: str) -> bool:
+    """Whether a stored answer is that of an earlier task with the same id (RECEIVER-15)."""
+    stored: str = json.loads(answer).get("stamp", "")
+    return stored != stamp and stored.partition(":")[0] == stamp.partition(":")[0]
 
 
 def parse_stored_response(text: str) -> Response:

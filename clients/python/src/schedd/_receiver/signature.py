@@ -4,7 +4,7 @@ import base64
 import hmac
 import re
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Literal, Protocol
@@ -89,6 +89,24 @@ class Verifier:
         if -age_ms > self._tolerance_ms:
             raise SignatureError("TOO_NEW", "webhook-timestamp is in the future: a clock is wrong")
         return datetime.fromtimestamp(int(seconds), UTC)
+
+
+def read_stamp(headers: Mapping[str, str], verifier: Verifier | None) -> str | None:
+    """Returns the stamp of a verified request, which tells tasks with the same id apart.
+
+    A stamp that is not signed is ignored, or whoever replays a request could have it run again by
+    changing its stamp.
+    """
+    stamp = headers.get("task-stamp", "")
+    if not re.fullmatch(r"\d{1,16}:[\w-]{1,64}", stamp, re.ASCII):
+        return None
+    if verifier is None:
+        return stamp
+    text = f"{headers['webhook-id']}.stamp-{headers['webhook-timestamp']}.{stamp}"
+    signed = text.encode(errors="replace")
+    signatures = headers.get("task-stamp-signature", "").split(" ")[:SIGNATURES_MAX]
+    is_signed = any(matches(signed, one) for one in signatures for matches in verifier._keys)
+    return stamp if is_signed else None
 
 
 def normalize_headers(headers: Headers) -> dict[str, str]:
