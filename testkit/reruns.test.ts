@@ -378,7 +378,7 @@ test('an undeleted copy settles its original, until that gets new content', asyn
   await client.queues.pause('default')
   const copy = await first.runAgain()
   const { task } = await client.call('GetTask', { taskId: copy.id })
-  assert.equal(task?.retention?.seconds, '604800')
+  assert.equal(task?.retention, null, 'a copy has the default retention')
   await copy.delete()
   await client.call('CreateTask', { task })
   declined.clear()

@@ -117,7 +117,7 @@ async function cancel(world: World): Promise<void> {
   const taskId = runId(nominalMs)
   if (world.prng.pick([true, false])) await world.fixture.ask('TaskService/CancelTask', { taskId })
   else await world.fixture.ask('TaskService/BatchCancelTasks', { taskIds: [taskId] })
-  world.model.cancel(nominalMs)
+  world.model.cancelById(nominalMs)
 }
 
 /** Selects a few neighbouring occurrences, or one. The times are in the order of their ids. */

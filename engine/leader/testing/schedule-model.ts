@@ -279,6 +279,12 @@ export class ScheduleModel {
     }
   }
 
+  /** A cancel by id also ends a dead letter, which the schedule does not count again. */
+  cancelById(nominalMs: number): void {
+    if (this.outcomes.get(nominalMs) === 'FAILED') this.outcomes.set(nominalMs, 'CANCELLED')
+    else this.cancel(nominalMs)
+  }
+
   noteStopped(run: ModelRun): void {
     this.stopping = this.stopping.filter((other) => other !== run)
     this.drain()

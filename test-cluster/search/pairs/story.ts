@@ -211,14 +211,20 @@ class Scenario {
   private buildRun(taskId: string): Run {
     const record = this.records.get(taskId)
     const state = stripEnumPrefix(record?.state)
+    const deliveries = this.application.deliveries.filter((one) => one.taskId === taskId)
+    // Deleting a schedule cancels only its dead letters by request. They gave up their slots when
+    // they failed, but their records now show the time of the cancel.
+    const hadFailed = record?.scheduleId && record.endReason === 'END_REASON_CANCELLED_BY_REQUEST'
+    const failedAt = hadFailed ? deliveries.at(-1)?.until : undefined
+    const until = failedAt ?? toCaseSeconds(record?.endTime)
     return {
       taskId,
       record,
       state,
       due: this.dues.get(taskId) ?? toCaseSeconds(record?.nominalTime),
       reason: stripEnumPrefix(state === 'SKIPPED' ? record?.skipReason : record?.endReason),
-      life: { from: toCaseSeconds(record?.createTime), until: toCaseSeconds(record?.endTime) },
-      deliveries: this.application.deliveries.filter((one) => one.taskId === taskId),
+      life: { from: toCaseSeconds(record?.createTime), until },
+      deliveries,
       isKept: this.kept.some((one) => one.taskId === taskId),
     }
   }

@@ -198,6 +198,8 @@ export const attemptPromises: readonly ManualPromise[] = [
         const events = h.callbacks.filter(({ about }) => about === run.taskId).map((e) => e.event)
         const told = events.filter((event) => Object.values(eventOf).includes(event)).join()
         const expected = judgeLossToPause(h, run).map((is) => (is ? '' : eventOf[run.state]))
+        // A dead letter that is cancelled has told of its failure, and tells of nothing more.
+        if (run.state === 'CANCELLED' && h.c.event === 'cancel') expected.push('DEAD_LETTER')
         yield [expected.includes(told), `${describeRun(run)} is ${run.state}, and told "${told}"`]
         const isUnclear = (one: Delivery): boolean =>
           mayBeUnreported(h, one) || one.ending === 'cut'
@@ -217,14 +219,19 @@ export const attemptPromises: readonly ManualPromise[] = [
         const isShort =
           c.retention === 'age' || (c.retention === 'age of completed' && run.state === 'COMPLETED')
         const isSpecial = run.state === 'FAILED' && c.deadLetters in ofDeadLetters
+        const isCapped = c.retention === 'count' || c.deadLetters === 'DROP_OLDEST'
+        if (run.state === 'FAILED' && !isShort && !isSpecial) {
+          yield [!run.record?.expireTime, `${describeRun(run)} expires, and nobody has set that`]
+          if (!isCapped) yield [run.isKept, `${describeRun(run)} was removed`]
+          continue
+        }
         const general = isShort ? amounts.retainedAge : 7 * 86_400
         const age = isSpecial ? ofDeadLetters[c.deadLetters as 'age'] : general
-        const kept = toCaseSeconds(run.record?.expireTime) - run.life.until
+        const endedAt = toCaseSeconds(run.record?.endTime)
+        const kept = toCaseSeconds(run.record?.expireTime) - endedAt
         yield [Math.abs(kept - age) < slack, `${describeRun(run)} is kept ${kept} s, not ${age}`]
-        if (run.life.until + age + 2 < end)
-          yield [!run.isKept, `${describeRun(run)} is still there`]
-        const isCapped = c.retention === 'count' || c.deadLetters === 'DROP_OLDEST'
-        if (!isCapped && run.life.until + age - 2 > end)
+        if (endedAt + age + 2 < end) yield [!run.isKept, `${describeRun(run)} is still there`]
+        if (!isCapped && endedAt + age - 2 > end)
           yield [run.isKept, `${describeRun(run)} was removed too early`]
       }
     },
