@@ -10,6 +10,7 @@ import { type PublicServer, serviceNames, startPublicServer } from '#engine/serv
 import { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
 import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { NodeConfig } from '#engine/kernel/config'
+import { MessageBudget } from '#engine/kernel/load/message-budget'
 import { assertMayStart } from '#engine/node/config/start-refusals'
 import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import { version } from '#engine/kernel/version'
@@ -95,7 +96,8 @@ async function serve(
   try {
     const answer: GatewayOptions['answer'] = (path, request, call) =>
       calls.answer(path, request, call)
-    const gateway = { routes: new Routes(serviceNames), answer, onError }
+    const requests = new MessageBudget(node.clock)
+    const gateway = { routes: new Routes(serviceNames), answer, requests, onError }
     const [api, signIn] = [new RestGateway(gateway), new SignInRoutes(node, gateway)]
     const { refusals, gatewayAuditor } = calls
     const options = { log, health, api, signIn, security, refusals, gatewayAuditor }

@@ -57,7 +57,7 @@ import {
 } from '#engine/api/reflection/reflection-service'
 import { withAnswerTurns } from '#engine/api/request/answer-turns'
 import { withBoundedRequests } from '#engine/api/request/bounded-requests'
-import { unboxRequest, withBoxedRequests } from '#engine/api/request/boxed-requests'
+import { OpenRequests, withBoxedRequests } from '#engine/api/request/boxed-requests'
 import { callsMax, computeHttpConnectionsMax, divideCalls } from '#engine/api/request/call-capacity'
 import { CallStreams, type StreamedMethod } from '#engine/api/request/call-streams'
 import { tracedMethod, withCallerTrace } from '#engine/api/request/caller-trace'
@@ -302,11 +302,12 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     authorization: String(call.metadata.get('authorization')[0] ?? ''),
     certificate: certificates.findName(call),
   })
+  const requests = new OpenRequests()
   const createUnaryHandler = (path: string) => {
     const maxMs = findDeadlineMaxMs(path)
     const readsTrace = path === tracedMethod && node.environment.tracer !== undefined
     const limits = { clock: node.clock, maxMs, readsTrace, proofOf: guard && proofOf }
-    return unboxRequest(unary(limits, grpcPolls.limit(path, findHandler(api, path)), onError))
+    return requests.unbox(unary(limits, grpcPolls.limit(path, findHandler(api, path)), onError))
   }
   const calls = new CallStreams({ clock: node.clock, methods: listStreamedMethods(api), onError })
   const streams: Api['streams'] = {

@@ -1,4 +1,4 @@
-// Tests the turns of large answers and costly reads. A failure means that many valid calls at once
+// Tests the turns of large answers, large requests and costly reads. A failure means that many valid calls at once
 // can fill a node's heap, or that one stalled client holds up the others.
 
 import assert from 'node:assert/strict'
@@ -6,8 +6,9 @@ import test from 'node:test'
 import { nextTurn, systemClock } from '#base/clock'
 import { SteppedClock } from '#engine/dispatch/permits/testing/stepped-clock'
 import type { SchedulerError } from '#engine/kernel/errors'
-import { answerLimits } from '#engine/kernel/load/answer-budget'
+import { messageLimits } from '#engine/kernel/load/message-budget'
 import { withAnswerTurns } from './answer-turns.ts'
+import { OpenRequests } from './boxed-requests.ts'
 import type { Handler } from './methods.ts'
 import { withWorkTurns } from './work-turns.ts'
 
@@ -66,7 +67,7 @@ test('ANSWER-1: a stalled connection holds up only itself, and several only for 
   assert.deepEqual(answered, ['stalled', 'stalled', 'other'])
   await ask(6, String)
   assert.ok(!answered.includes('5'))
-  await clock.pass(answerLimits.stalledMs)
+  await clock.pass(messageLimits.stalledMs)
   await settle()
   assert.ok(answered.includes('5'))
 })
@@ -106,4 +107,18 @@ test('forecasts take turns, a failed one frees its turn, and a late one is refus
   assert.deepEqual(codes, ['NO_LEADER', 'OK', 'OVERLOADED'])
   void forecast({} as never, { timeoutMs: 1_000 })
   assert.equal(running.length, 3)
+})
+
+test('a large gRPC request is refused while others fill the budget, but a small one is not', () => {
+  const seen: unknown[] = []
+  const open: (() => void)[] = []
+  const handle = new OpenRequests(2 * payloadBytes).unbox(({ request }, done) => {
+    seen.push((request as SchedulerError).code ?? 'OK')
+    open.push(() => done(null, {}))
+  })
+  const send = (bytes: number): void => handle({ request: [bytes, {}] } as never, () => {})
+  for (const bytes of [payloadBytes, payloadBytes, payloadBytes, 100]) send(bytes)
+  open[0]?.()
+  send(payloadBytes)
+  assert.deepEqual(seen, ['OK', 'OK', 'OVERLOADED', 'OK', 'OK'])
 })

@@ -1,10 +1,10 @@
-// Holds each large answer of the API back until it has its turn (kernel/load/answer-budget.ts).
+// Holds each large answer of the API back until it has its turn (kernel/load/message-budget.ts).
 //   ANSWER-3. The answers that wait keep a bounded amount of memory. Beyond that a read is refused,
 //       since its client can repeat it. The answer of a write is never dropped.
 
 import type { Clock } from '#base/clock'
 import { overloaded } from '#engine/kernel/errors'
-import { AnswerBudget, answerLimits } from '#engine/kernel/load/answer-budget'
+import { MessageBudget, messageLimits } from '#engine/kernel/load/message-budget'
 import { readHeapBytes } from '#engine/kernel/memory-plan'
 import type { CallContext } from './context.ts'
 import { propertiesOf } from './method-table.ts'
@@ -18,12 +18,12 @@ export function withAnswerTurns(
   clock: Clock,
   heapBytes: number = readHeapBytes(),
 ): Handlers {
-  const budget = new AnswerBudget(clock, heapBytes / 16)
+  const budget = new MessageBudget(clock, heapBytes / 16)
   const waiting = new KeptMemory()
   const holdBack = async (answer: object, call: CallContext, isRead: boolean): Promise<object> => {
     const { peer = '', onSent, untilMs = Infinity } = call
     const bytes = measure(answer)
-    if (bytes <= answerLimits.smallBytesMax || onSent === undefined) return answer
+    if (bytes <= messageLimits.smallBytesMax || onSent === undefined) return answer
     const recipient = { peer, onSent }
     if (!budget.isBusy(bytes, recipient)) {
       await budget.takeTurn(bytes, recipient)

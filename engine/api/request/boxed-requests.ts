@@ -2,24 +2,62 @@
 // request for as long as the call's HTTP/2 stream, which only a full garbage collection frees, so
 // every batch of tasks would first be copied to V8's old generation. Here grpc-js gets the request
 // in a box, and is left with the empty box.
+//
+// The box also carries the request's size. gRPC has received a request before we see it, so large
+// ones cannot wait for their turn as they do over HTTP. They are refused if too many are open.
 
-import type { handleUnaryCall, ServiceDefinition } from '@grpc/grpc-js'
+import type { handleUnaryCall, sendUnaryData, ServiceDefinition } from '@grpc/grpc-js'
+import { overloaded } from '#engine/kernel/errors'
+import { messageLimits } from '#engine/kernel/load/message-budget'
+import { readHeapBytes } from '#engine/kernel/memory-plan'
 
 export function withBoxedRequests(service: ServiceDefinition): ServiceDefinition {
   const methods = Object.entries(service).map(([name, method]) => {
     if (method.requestStream || method.responseStream) return [name, method]
-    const requestDeserialize = (bytes: Buffer): unknown[] => [method.requestDeserialize(bytes)]
+    const requestDeserialize = (bytes: Buffer): unknown[] => [
+      bytes.length,
+      method.requestDeserialize(bytes),
+    ]
     return [name, { ...method, requestDeserialize }]
   })
   return Object.fromEntries(methods)
 }
 
-/** Adapts a handler to boxed requests. It must read `call.request` before it returns. */
-export function unboxRequest<Q, A>(handle: handleUnaryCall<Q, A>): handleUnaryCall<Q, A> {
-  return (call, done) => {
-    const box = call.request
-    call.request = (box as Q[]).pop() as Q
-    handle(call, done)
-    call.request = box
+/** Counts the large requests that a gRPC server is working on. */
+export class OpenRequests {
+  readonly #bytesMax: number
+  #bytes = 0
+
+  constructor(bytesMax: number = readHeapBytes() / 4) {
+    this.#bytesMax = bytesMax
   }
+
+  /**
+   * Adapts a handler to boxed requests. It must read `call.request` before it returns. In place of
+   * a refused request it gets an error, as it does from the decoder (bounded-requests.ts).
+   */
+  unbox<Q, A>(handle: handleUnaryCall<Q, A>): handleUnaryCall<Q, A> {
+    return (call, done) => {
+      const box = call.request as unknown[]
+      const [request, bytes] = [box.pop() as Q, box.pop() as number]
+      const isLarge = bytes > messageLimits.smallBytesMax
+      const isRefused = isLarge && this.#bytes > 0 && this.#bytes + bytes > this.#bytesMax
+      call.request = isRefused ? (buildRefusal() as Q) : request
+      handle(call, isLarge && !isRefused ? this.#countUntilDone(bytes, done) : done)
+      call.request = box as Q
+    }
+  }
+
+  #countUntilDone<A>(bytes: number, done: sendUnaryData<A>): sendUnaryData<A> {
+    this.#bytes += bytes
+    return (...result) => {
+      this.#bytes -= bytes
+      done(...result)
+    }
+  }
+}
+
+function buildRefusal(): Error {
+  const message = 'this node has no memory for another large request now: send fewer at a time'
+  return overloaded('memory', message, 500)
 }

@@ -12,7 +12,7 @@ import {
 } from '@grpc/grpc-js'
 import { type Clock, systemClock } from '#base/clock'
 import { errorTable, type FieldViolation, SchedulerError } from '#engine/kernel/errors'
-import { onceClosed } from '#engine/kernel/load/answer-budget'
+import { onceClosed } from '#engine/kernel/load/message-budget'
 import {
   apiLimits,
   encodeStatus,

@@ -7,6 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { status } from '@grpc/grpc-js'
 import { clientCertificateName } from '#engine/cluster/tls/secure-port'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { MessageBudget } from '#engine/kernel/load/message-budget'
 import {
   apiLimits,
   checkJsonBounds,
@@ -38,6 +39,8 @@ export interface GatewayOptions {
     request: object,
     call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'onSent' | 'userAgent'>,
   ) => Promise<object>
+  /** Large requests take turns in this budget, from before they are read until they are answered. */
+  readonly requests?: MessageBudget
   /** Called for unexpected errors, which have no error code. */
   readonly onError: (path: string, error: unknown) => void
 }
@@ -60,7 +63,7 @@ export class RestGateway {
     session?: Proof,
     outgoing?: ServerResponse,
   ): Promise<HttpAnswer> {
-    const { routes, answer, onError } = this.options
+    const { routes, answer, requests, onError } = this.options
     const verb = request.method ?? 'GET'
     const path = request.url ?? '/'
     try {
@@ -69,8 +72,14 @@ export class RestGateway {
       if (url.pathname === openApiPath) return this.serveOpenApiDocument(verb)
       const found = routes.find(verb === 'HEAD' ? 'GET' : verb, url.pathname)
       if (found === undefined) return this.answerUnknownRoute(verb, url.pathname)
-      const message = await this.parseRequest(request, url, found)
       const peer = `${request.socket.remoteAddress ?? ''}:${request.socket.remotePort ?? 0}`
+      const onSent = outgoing && ((act: () => void) => onceClosed(outgoing, act))
+      const bytes = Math.min(
+        Number(request.headers['content-length'] ?? 0),
+        apiLimits.requestBytesMax,
+      )
+      if (onSent !== undefined) await requests?.takeTurn(bytes, { peer, onSent })
+      const message = await this.parseRequest(request, url, found)
       const authorization = request.headers.authorization ?? ''
       const proof = { authorization, certificate: clientCertificateName(request.socket) }
       const trace = readTraceHeaders((name) => request.headers[name])
@@ -79,9 +88,7 @@ export class RestGateway {
         userAgent: request.headers['user-agent'] ?? '',
         proof: session ?? proof,
         hasHungUp: () => !request.socket.readable,
-        ...(outgoing && {
-          onSent: (act) => (outgoing.closed ? act() : outgoing.once('close', act)),
-        }),
+        ...(onSent && { onSent }),
         ...(trace && { trace }),
       })
       const answerJson = toJson(found.route.response, response as never, { emptyLists: true })
@@ -164,6 +171,11 @@ export class RestGateway {
     }
     return wrongVerb(verb, path, others)
   }
+}
+
+function onceClosed(response: ServerResponse, act: () => void): void {
+  if (response.closed) act()
+  else response.once('close', act)
 }
 
 function wrongVerb(verb: string, path: string, allowed: readonly string[]): HttpAnswer {

@@ -6,7 +6,7 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { Recipient } from '#engine/kernel/load/answer-budget'
+import type { Recipient } from '#engine/kernel/load/message-budget'
 import type { Transport } from '#raft/host/ports'
 import type { PeerSecurity } from '../tls/peer-security.ts'
 import type { LinkTraffic } from './peer-link.ts'

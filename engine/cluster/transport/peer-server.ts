@@ -14,7 +14,7 @@ import {
 } from '@grpc/grpc-js'
 import { type RaftGroupId, memberId, type NodeId, type Term } from '#base/brand'
 import { hostAndPort } from '#engine/kernel/addresses'
-import { onceClosed } from '#engine/kernel/load/answer-budget'
+import { onceClosed } from '#engine/kernel/load/message-budget'
 import type { SnapshotAnswer, TransportHandler } from '#raft/host/ports'
 import { commandLevel } from '../metadata/feature-levels.ts'
 import type { PeerSecurity } from '../tls/peer-security.ts'

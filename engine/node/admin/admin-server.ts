@@ -14,7 +14,7 @@ import { errorAnswer } from '#engine/api/rest/rest-error'
 import type { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import { hostAndPort } from '#engine/kernel/addresses'
-import { answerLimits } from '#engine/kernel/load/answer-budget'
+import { messageLimits } from '#engine/kernel/load/message-budget'
 import { Dashboard } from './dashboard.ts'
 import type { HealthMonitor } from '../monitoring/health-monitor.ts'
 import type { NodeLog } from '../process/log.ts'
@@ -93,10 +93,10 @@ export function createAdminRoutes(
 
 function send({ status: code, headers, body }: Reply, response: ServerResponse): void {
   const { socket } = response
-  if (body.length > answerLimits.smallBytesMax && socket !== null) {
+  if (body.length > messageLimits.smallBytesMax && socket !== null) {
     // A client that has stopped reading would keep its answer in memory for good. Node closes the
     // connection after this long without progress.
-    socket.setTimeout(answerLimits.stalledMs)
+    socket.setTimeout(messageLimits.stalledMs)
     response.prependOnceListener('finish', () => socket.setTimeout(0))
   }
   response.writeHead(code, headers).end(body)

@@ -8,7 +8,7 @@ import { readStoredTopology } from '#engine/cluster/metadata/metadata-machine'
 import { checkNodeVersion } from '#engine/cluster/metadata/version-in-force'
 import { serveCall } from '#engine/cluster/peer-calls'
 import type { PeerNetwork, RemovalTombstone } from '#engine/cluster/transport/peer-network'
-import { AnswerBudget } from '#engine/kernel/load/answer-budget'
+import { MessageBudget } from '#engine/kernel/load/message-budget'
 import { version } from '#engine/kernel/version'
 import { toPeerAddresses } from './node-addresses.ts'
 import { assertSameRestore } from './restored-start.ts'
@@ -23,7 +23,7 @@ export function connectPeers(
   const { self, config, clock, sessionId, store, warn, onFatal } = node
   const stored = readStoredTopology(store)
   const listed = config.cluster.nodes
-  const answers = new AnswerBudget(clock)
+  const answers = new MessageBudget(clock)
   let leaving: Promise<void> | undefined
   const leave = async (tombstone: RemovalTombstone): Promise<void> => {
     const error = await acceptTombstone(store, self, tombstone)

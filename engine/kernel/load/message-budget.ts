@@ -4,11 +4,13 @@
 //   ANSWER-1. The large answers that are being sent fit into one budget, of which a connection gets
 //       a quarter. A client that does not read therefore holds up only itself.
 //   ANSWER-2. Small answers never wait. The limits on open calls bound their sum.
+//
+// The REST gateway has a second budget, in which large requests wait before their bodies are read.
 
 import type { Clock } from '#base/clock'
 import { readHeapBytes } from '../memory-plan.ts'
 
-export const answerLimits = {
+export const messageLimits = {
   smallBytesMax: 16 << 10,
   /**
    * An answer takes its share of the budget for at most this long, so that several stalled clients
@@ -32,7 +34,7 @@ interface Connection {
   readonly waiting: { readonly bytes: number; readonly start: () => void }[]
 }
 
-export class AnswerBudget {
+export class MessageBudget {
   readonly #clock: Clock
   readonly #bytesMax: number
   /** The connections that have large answers. The one whose turn is next comes first. */
@@ -56,7 +58,7 @@ export class AnswerBudget {
 
   /** Resolves when an answer of about this size may be encoded and sent. */
   async takeTurn(bytes: number, { peer, onSent }: Recipient): Promise<void> {
-    if (bytes <= answerLimits.smallBytesMax) return
+    if (bytes <= messageLimits.smallBytesMax) return
     const connection = this.#connections.get(peer) ?? { peer, sendingBytes: 0, waiting: [] }
     this.#connections.set(peer, connection)
     await new Promise<void>((start) => {
@@ -70,7 +72,7 @@ export class AnswerBudget {
       timer.cancel()
       this.#release(bytes, connection)
     }
-    const timer = this.#clock.after(answerLimits.stalledMs, release)
+    const timer = this.#clock.after(messageLimits.stalledMs, release)
     onSent(release)
   }
 
@@ -107,7 +109,7 @@ export class AnswerBudget {
 
   #fitsConnection(bytes: number, { sendingBytes }: Connection): boolean {
     return (
-      sendingBytes === 0 || sendingBytes + bytes <= this.#bytesMax * answerLimits.connectionShare
+      sendingBytes === 0 || sendingBytes + bytes <= this.#bytesMax * messageLimits.connectionShare
     )
   }
 }
