@@ -50,7 +50,7 @@ interface Services {
   readonly shards?: ReadonlyMap<RaftGroupId, LocalShard>
   readonly metadata?: MetadataClient | undefined
   /** Resolves when an answer of this size may be encoded (ANSWER-1). */
-  readonly takeTurn?: ((bytes: number) => Promise<void>) | undefined
+  readonly takeTurn?: ((bytes: number) => Promise<unknown>) | undefined
 }
 
 export async function serveCall(call: WireCall, services: Services): Promise<WireCallAnswer> {

@@ -6,7 +6,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { status } from '@grpc/grpc-js'
 import { clientCertificateName } from '#engine/cluster/tls/secure-port'
-import { SchedulerError } from '#engine/kernel/errors'
+import { overloaded, SchedulerError } from '#engine/kernel/errors'
 import type { MessageBudget } from '#engine/kernel/load/message-budget'
 import {
   apiLimits,
@@ -30,6 +30,12 @@ import { refuseEmptyFilter } from './empty-filter.ts'
 import { openApiDocument, openApiPath } from './openapi.ts'
 import { errorAnswer, type HttpAnswer } from './rest-error.ts'
 import type { RouteMatch, Routes } from './routes.ts'
+
+/**
+ * A request that has waited longer for its turn is refused unread. That drains a long line quickly,
+ * before the port's timeout for requests would close their connections without a reason.
+ */
+const requestWaitMsMax = 20_000
 
 export interface GatewayOptions {
   readonly routes: Routes
@@ -78,7 +84,11 @@ export class RestGateway {
         Number(request.headers['content-length'] ?? 0),
         apiLimits.requestBytesMax,
       )
-      if (onSent !== undefined) await requests?.takeTurn(bytes, { peer, onSent })
+      const waitedMs = onSent && (await requests?.takeTurn(bytes, { peer, onSent }))
+      if ((waitedMs ?? 0) > requestWaitMsMax) {
+        const cause = 'this node had no memory for another large request'
+        throw overloaded('memory', `${cause}: send fewer at a time`, 1_000)
+      }
       const message = await this.parseRequest(request, url, found)
       const authorization = request.headers.authorization ?? ''
       const proof = { authorization, certificate: clientCertificateName(request.socket) }

@@ -56,9 +56,10 @@ export class MessageBudget {
     return connection.waiting.length > 0 || !this.#fitsConnection(bytes, connection)
   }
 
-  /** Resolves when an answer of about this size may be encoded and sent. */
-  async takeTurn(bytes: number, { peer, onSent }: Recipient): Promise<void> {
-    if (bytes <= messageLimits.smallBytesMax) return
+  /** Resolves when an answer of about this size may be encoded and sent, with the time waited. */
+  async takeTurn(bytes: number, { peer, onSent }: Recipient): Promise<number> {
+    if (bytes <= messageLimits.smallBytesMax) return 0
+    const fromMs = this.#clock.monotonicMs()
     const connection = this.#connections.get(peer) ?? { peer, sendingBytes: 0, waiting: [] }
     this.#connections.set(peer, connection)
     await new Promise<void>((start) => {
@@ -74,6 +75,7 @@ export class MessageBudget {
     }
     const timer = this.#clock.after(messageLimits.stalledMs, release)
     onSent(release)
+    return this.#clock.monotonicMs() - fromMs
   }
 
   #release(bytes: number, connection: Connection): void {
