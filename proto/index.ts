@@ -9,7 +9,13 @@ export type * from './gen/types.ts'
 export { type JobOption, listJobOptions } from './job-options.ts'
 export { type JsonProblem, JsonProblems, type JsonValue, formatJsonProblem } from './json-input.ts'
 export { fromJson, toJson } from './json.ts'
-export { apiLimits, findTaskIdProblem, namePatterns } from './limits.ts'
+export {
+  apiLimits,
+  dueTimeMsMin,
+  findDueTimeProblem,
+  findTaskIdProblem,
+  namePatterns,
+} from './limits.ts'
 export { fromQuery, putAt, valueAt } from './query-json.ts'
 export * from './read/index.ts'
 export { checkJsonBounds, checkWireBounds } from './request-bounds.ts'

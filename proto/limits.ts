@@ -278,3 +278,16 @@ export const apiLimits = {
   applyResourceCountMax: 1_000,
   applyDeletionsDefault: 10,
 } as const
+
+/** The start of the year 2000. Any time in seconds that is read as milliseconds lies before it. */
+export const dueTimeMsMin = 946_684_800_000
+
+/**
+ * Explains why a due time that a caller has chosen is too old to be meant, or returns undefined. A
+ * test's clock may itself be before 2000, and then any time will do.
+ */
+export function findDueTimeProblem(dueMs: number | undefined, nowMs: number): string | undefined {
+  if (dueMs === undefined || dueMs >= dueTimeMsMin || nowMs < dueTimeMsMin) return undefined
+  const cause = 'it may be an unset time, or seconds that were read as milliseconds'
+  return `is before the year 2000, and so would be due at once; ${cause}: give the intended time, or the present`
+}

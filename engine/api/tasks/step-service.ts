@@ -22,6 +22,7 @@ import {
   siblingKey,
   type StepReport,
 } from '#machine'
+import { findDueTimeProblem } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { estimateDefinitionBytes } from '../request/entry-size.ts'
 import { parseLogLine } from '../request/log-input.ts'
@@ -168,6 +169,8 @@ function parseStep(v: Violations, request: RequestOf<'SaveStep'>, nowMs: number)
   if (length || until) {
     const endedAtMs = Math.max(nowMs, timestampMs(until) ?? nowMs + (durationMs(length) ?? 0))
     const kind = sleep || sleepUntil ? 'SLEEP' : 'SIGNAL'
+    const tooOld = findDueTimeProblem(timestampMs(until), nowMs)
+    if (tooOld !== undefined) v.add(sleepUntil ? 'sleep_until' : 'signal_until', tooOld)
     if (!(endedAtMs <= nowMs + sleepMsMax)) {
       if (kind === 'SLEEP') v.add(sleep ? 'sleep' : 'sleep_until', 'must end within 10 years')
       else if (signalTimeout) v.add('signal_timeout', 'must be at most 10 years')

@@ -9,7 +9,7 @@ import { defined } from '#base/assert'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import { taskToWire } from '#engine/shard/task-output'
 import { type Barrier, groupBarrierOf, idOf, type TaskRecord } from '#machine'
-import type { GroupPolicy, Task } from '#proto'
+import { dueTimeMsMin, findDueTimeProblem, type GroupPolicy, type Task } from '#proto'
 import type { GroupMember, TaskCandidate } from './candidates.ts'
 import type { ReplayedShard } from './replayed-shard.ts'
 import { rewindCancel } from './task-selection.ts'
@@ -59,7 +59,9 @@ export class PastTasks {
 
   private toRequest(task: TaskRecord, shard: number): Task {
     const wire = taskToWire(task, { shard, clockMs: this.atMs, full: true })
-    const dueMs = chooseDueMs(task)
+    // The server no longer takes a due time before 2000. The oldest that it takes is as overdue.
+    const storedMs = chooseDueMs(task)
+    const dueMs = findDueTimeProblem(storedMs, this.atMs) === undefined ? storedMs : dueTimeMsMin
     // A digest comes back as a plain task with its events as the payload. Any other task must not
     // replace or edit a task that holds its dedupe key now.
     const dedupe =

@@ -171,7 +171,11 @@ const bounds: readonly (readonly [string, object, object])[] = [
     { scheduleTime: toTimestamp(nowMs + limits.horizonMs) },
     { scheduleTime: toTimestamp(nowMs + limits.horizonMs + 1) },
   ],
-  ['schedule_time', { scheduleTime: toTimestamp(1) }, { scheduleTime: { seconds: '-1' } }],
+  [
+    'schedule_time',
+    { scheduleTime: toTimestamp(Date.UTC(2000, 0)) },
+    { scheduleTime: toTimestamp(Date.UTC(2000, 0) - 1) },
+  ],
   ['delay', { delay: span(limits.horizonMs) }, { delay: span(limits.horizonMs + 1) }],
   ['delay', { delay: span(0) }, { delay: { seconds: '-1' } }],
   ['delay', { delay: span(1) }, { delay: span(1), scheduleTime: toTimestamp(nowMs) }],
@@ -387,7 +391,11 @@ test('times are never early', () => {
   assert.equal(finer.fireAtMs, nowMs + 1, 'rounded up')
   assert.equal(accepted({ scheduleTime: { seconds, nanos: 5_000_000 } }).fireAtMs, nowMs + 5)
   assert.equal(accepted({ delay: { seconds: '1', nanos: 500_000_001 } }).fireAtMs, nowMs + 1_501)
-  assert.equal(accepted({ scheduleTime: toTimestamp(5) }).fireAtMs, 5, 'the past is now')
+  assert.equal(
+    accepted({ scheduleTime: toTimestamp(nowMs - 5) }).fireAtMs,
+    nowMs - 5,
+    'the past is now',
+  )
 })
 
 test('every violation is told at once, with its path', () => {

@@ -13,7 +13,7 @@ import {
   type TaskDefinition,
   withRetention,
 } from '#machine'
-import { apiLimits, namePatterns } from '#proto'
+import { apiLimits, findDueTimeProblem, namePatterns } from '#proto'
 import type { ShardContext } from '#engine/api/request/context'
 import { checkLabels, checkMetadata } from '#engine/api/request/label-input'
 import { parseRetryPolicy } from '#engine/api/request/retry-input'
@@ -267,8 +267,9 @@ export function parseDueTime(task: WireTask, context: InputContext): number {
   }
   if (delay !== undefined && delay < 0) v.add(`${path}delay`, 'must not be negative')
   const fireAtMs = at ?? (delay !== undefined && delay > 0 ? latestMs + delay : nowMs)
-  if (!Number.isSafeInteger(fireAtMs) || fireAtMs < 0) {
-    v.add(`${path}schedule_time`, 'must be a time after 1970')
+  const tooOld = findDueTimeProblem(at, nowMs)
+  if (tooOld !== undefined || !Number.isSafeInteger(fireAtMs) || fireAtMs < 0) {
+    v.add(`${path}schedule_time`, tooOld ?? 'must be a time after 1970')
     return nowMs
   }
   if (fireAtMs > nowMs + apiLimits.horizonMs) {

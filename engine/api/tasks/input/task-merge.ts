@@ -1,5 +1,6 @@
 // Merges an UpdateTask request into a task. The fields in the update mask replace the current ones.
 
+import { timestampMs } from '#engine/kernel/wire-time'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
@@ -55,11 +56,17 @@ export function mergeTask(
   const whole = { ...merged, ...Object.fromEntries(full.filter(([field]) => named.has(field))) }
   // Keep the per-state retention that the task inherited at creation. No update can change it.
   whole.inheritedRetentions = before.extra?.retentions ?? []
+  // A stored due time may be one that is refused today, so only a new one is parsed.
+  const keepsTime =
+    !whole.delay && timestampMs(whole.scheduleTime) === timestampMs(current.scheduleTime)
+  if (keepsTime) whole.scheduleTime = null
   const parsed = parseTaskDefinition(whole, { ...options, violations: v, path: 'task.' })
   v.check()
   const definition = named.has('jitter') ? parsed : withJitter(parsed, before.extra?.jitterMs ?? 0)
   const isTimed = named.has('scheduleTime') || named.has('delay')
-  return isTimed ? definition : { ...definition, fireAtMs: before.fireAtMs }
+  if (!isTimed) return { ...definition, fireAtMs: before.fireAtMs }
+  const keptMs = keepsTime ? timestampMs(current.scheduleTime) : undefined
+  return keptMs === undefined ? definition : { ...definition, fireAtMs: keptMs }
 }
 
 /** Restores the task's jitter offset, which must stay the same unless the update names `jitter`. */
