@@ -2,6 +2,7 @@
 // object literal, such a test keeps working when the context gains a member.
 
 import { systemClock } from '#base/clock'
+import { parseExactJson, stringifyExactJson } from '#proto/read'
 import type { AwaitedJobs, JobContext, Steps, WorkerContext, WorkerTask } from '#sdk'
 import { testWorkerContext } from './worker-context.ts'
 
@@ -58,8 +59,8 @@ function buildSteps({ idempotencyKey, lastAttempt }: WorkerContext): Steps {
     async run(_name, work) {
       const step = { idempotencyKey: `${idempotencyKey}-${++count}`, attemptNumber: 1, lastAttempt }
       // A real step answers with what it has stored, so a Date comes back as a string here too.
-      const json: string | undefined = JSON.stringify(await work(step))
-      return json === undefined ? undefined : JSON.parse(json)
+      const json = stringifyExactJson(await work(step))
+      return json === undefined ? (undefined as never) : (parseExactJson(json) as never)
     },
     sleep: () => Promise.resolve(),
     waitFor: () => Promise.resolve(undefined),

@@ -1,7 +1,14 @@
 // Parses the times and durations that a test passes in. Bad input throws a RangeError that names
 // the field.
 
-import { readDuration, type Reading, readTime, quoteInput } from '#proto/read'
+import {
+  readDuration,
+  type Reading,
+  readTemporalDuration,
+  readTemporalTime,
+  readTime,
+  quoteInput,
+} from '#proto/read'
 
 /** The last millisecond that a timestamp of the API can hold. */
 export const timeMsMax: number = Date.UTC(10_000, 0, 1) - 1
@@ -9,19 +16,21 @@ export const timeMsMax: number = Date.UTC(10_000, 0, 1) - 1
 /** A move of the clock. */
 export type Move = { readonly byMs: number } | { readonly toMs: number }
 
-/** Parses a duration, which is a string with a unit or a number of milliseconds. */
+/** Parses a duration, which is a string with a unit, a Temporal duration, or milliseconds. */
 export function parseDuration(value: unknown, field: string): number {
-  const ms = typeof value === 'string' ? unwrapOrThrow(readDuration(value), field) : value
+  const read = typeof value === 'string' ? readDuration(value) : readTemporalDuration(value)
+  const ms = read === undefined ? value : unwrapOrThrow(read, field)
   if (typeof ms === 'number' && ms >= 0 && ms <= timeMsMax) return Math.ceil(ms)
   const advice = `give milliseconds, 0 or more, or a text such as '30d'`
   throw new RangeError(`${field}: ${formatInput(value)} is not a duration; ${advice}`)
 }
 
-/** Parses a time, which is an RFC 3339 string, a Date, or milliseconds since 1970. */
+/** Parses a time, which is an RFC 3339 string, a Date, a Temporal time, or milliseconds. */
 export function parseTime(value: unknown, field: string): number {
   // Avoid `instanceof`, because test frameworks replace the Date class.
   const isDate = Object.prototype.toString.call(value) === '[object Date]'
-  const given = typeof value === 'string' ? unwrapOrThrow(readTime(value), field) : value
+  const read = typeof value === 'string' ? readTime(value) : readTemporalTime(value)
+  const given = read === undefined ? value : unwrapOrThrow(read, field)
   const ms = isDate ? Number(given) : given
   if (typeof ms === 'number' && ms >= 0 && ms <= timeMsMax) return Math.ceil(ms)
   const advice = `give a Date, or a text such as '2030-01-31T09:00:00Z'`

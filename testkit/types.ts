@@ -1,12 +1,13 @@
 // The types of `@schedd/testing`.
 
+import type { TemporalDuration, TemporalTime } from '#proto/read'
 import type { Application, Job, SchedulerClient, WorkArguments, Worker, WorkerSettings } from '#sdk'
 
-/** A string with a unit, such as `90s`, `1h30m` or `30d`, or a number of milliseconds. */
-export type Duration = string | number
+/** A string with a unit, such as `90s` or `1h30m`, a `Temporal.Duration`, or milliseconds. */
+export type Duration = string | number | TemporalDuration
 
-/** A Date, RFC 3339 such as `2030-01-31T09:00:00Z`, or milliseconds since 1970. */
-export type Time = Date | string | number
+/** A Date, a Temporal time, RFC 3339 such as `2030-01-31T09:00:00Z`, or milliseconds since 1970. */
+export type Time = Date | TemporalTime | string | number
 
 export interface TestClusterOptions {
   /** The clock's initial time. The default is `Date.now()`. */

@@ -3,9 +3,18 @@
 
 export { findClosestName, readChoice } from './choice.ts'
 export { formatDuration, readDuration, spanToMs } from './duration.ts'
+export { parseExactJson, stringifyExactJson } from './exact-json.ts'
 export { readJson } from './json.ts'
 export { type Bounds, readInteger, readNumber } from './number.ts'
 export { type Reading, quoteInput } from './reading.ts'
+export {
+  findTemporalClass,
+  isTemporalDuration,
+  readTemporalDuration,
+  readTemporalTime,
+  type TemporalDuration,
+  type TemporalTime,
+} from './temporal.ts'
 export { type Moment, readDate, readMoment, readTime, type TimeOptions } from './time.ts'
 export { type DecimalMark, decimalMarks, spellOutNumber } from './written-number.ts'
 export { type DateOrder, dateOrders, spellOutTime } from './written-time.ts'

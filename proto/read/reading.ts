@@ -18,7 +18,8 @@ const quotedCharsMax = 60
 
 /** Quotes a value for an error message, truncating long ones. */
 export function quoteInput(value: unknown): string {
-  // JSON would write NaN and Infinity as null.
-  const text = typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? String(value))
+  // JSON would write NaN and Infinity as null, and throws on a bigint.
+  const isNumeric = typeof value === 'number' || typeof value === 'bigint'
+  const text = isNumeric ? String(value) : (JSON.stringify(value) ?? String(value))
   return text.length <= quotedCharsMax ? text : `${text.slice(0, quotedCharsMax)}…`
 }

@@ -1,12 +1,14 @@
 // Hand-written conversions and checks for the fields that the SDK's code generator cannot handle.
 // The code in sdk/generated calls them.
 
+import { stringifyExactJson } from '../../proto/read/exact-json.ts'
 import type { MessageInputs, MessageOutputs } from '../../proto/index.ts'
 import { invalidArgument } from './errors.ts'
+import { findJsonLoss, formatPath, type Loss, newSurvey } from './json-loss.ts'
 import { definedKeys, msOf, noBytes, shortName, wireDuration } from './wire-values.ts'
 
 /** Bytes are sent unchanged, strings as UTF-8 (by default `text/plain`), anything else as JSON. */
-export type Payload = Uint8Array | string | number | boolean | object | null
+export type Payload = Uint8Array | string | number | bigint | boolean | object | null
 
 /** An HTTP status, or an inclusive range of statuses. */
 export type HttpStatuses = number | readonly [first: number, last: number]
@@ -34,24 +36,24 @@ export function payloadOf(input: { readonly payload?: Payload; readonly contentT
   }
 }
 
-/**
- * Serializes a payload. It rejects values such as a promise, a Map or a Blob, which JSON would
- * silently turn into `{}`.
- */
+/** Serializes a payload, and refuses one with a part that JSON would empty, such as a Set. */
 function serializePayload(payload: unknown): string {
   let text: string | undefined
+  let loss: Loss | undefined
   try {
-    text = JSON.stringify(payload) as string | undefined
+    // This throws on a circular value, so the search below ends without a limit.
+    text = stringifyExactJson(payload)
+    loss = findJsonLoss(payload, newSurvey(), Infinity)
   } catch (error) {
     throw invalidArgument('payload', `can not be written as JSON: ${(error as Error).message}`)
   }
   if (text === undefined) throw invalidArgument('payload', 'can not be written as JSON')
-  const kind = Object.prototype.toString.call(payload).slice('[object '.length, -1)
-  if (text === '{}' && kind !== 'Object') {
-    const advice = kind === 'Promise' ? 'await it' : 'give its content, as an object, text or bytes'
-    throw invalidArgument('payload', `is a ${kind}, which is {} in JSON: ${advice}`)
-  }
-  return text
+  if (loss === undefined) return text
+  const advice = loss.what.endsWith('Promise')
+    ? 'await it'
+    : 'give a list, a plain object, text, a finite number or null'
+  const field = formatPath(['payload', ...loss.path])
+  throw invalidArgument(field, `${loss.what}, which JSON cannot hold: ${advice}`)
 }
 
 type Targets = { readonly [Kind in 'webhook' | 'message' | 'worker']?: unknown }

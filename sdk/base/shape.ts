@@ -4,6 +4,8 @@
 
 import { readChoice, quoteInput } from '../../proto/index.ts'
 import { invalidArgument } from './errors.ts'
+import { classOf, isHolder, isPlainObject } from './json-loss.ts'
+import { isTimeObject } from './wire-values.ts'
 
 /** Checks a value, and throws an error that names `field` if it is invalid. */
 export interface Check {
@@ -43,7 +45,23 @@ export const flag: Check = (value, field) => {
  */
 export const elsewhere: Check = () => {}
 
+/**
+ * Refuses an object that has no fields to read, such as a promise, a Date or a Map. It would pass as
+ * "no options", and a task that was meant for next month would run at once.
+ */
+export function refuseOpaqueObject(value: unknown, field: string): void {
+  if (!isHolder(value) || isPlainObject(value) || Array.isArray(value)) return
+  const name = field || 'options'
+  if (typeof value['then'] === 'function') throw invalidArgument(name, 'is a promise: await it')
+  const kind = classOf(value)
+  if (kind === 'Object' || Object.keys(value).length > 0) return
+  let advice = 'give a plain object'
+  if (name === 'options' && isTimeObject(value)) advice += ', such as { at: time }'
+  throw invalidArgument(name, `is of the class ${kind}, which has no fields: ${advice}`)
+}
+
 export const texts: Check = (value, field) => {
+  refuseOpaqueObject(value, field)
   if (!isPlain(value))
     throw invalidArgument(field, `${quoteInput(value)} is not an object with string values`)
   for (const key in value) {
@@ -82,6 +100,7 @@ export function shape<T extends object>(fields: Fields<T>): Check {
   const checks = new Map<string, Check>(Object.entries(fields))
   const checkAll: Check = (value, field) => {
     const names = (): string => [...checks.keys()].join(', ')
+    refuseOpaqueObject(value, field)
     if (!isPlain(value)) {
       throw invalidArgument(
         field,

@@ -1,7 +1,20 @@
 // Conversions that all codecs share: times, durations, enums, counts and update masks.
 // Times are rounded up, so that a task is never due earlier than requested.
 
-import { apiCodec, type MessageName, type MessageOutputs, readTime } from '../../proto/index.ts'
+import { types } from 'node:util'
+import {
+  apiCodec,
+  type MessageName,
+  type MessageOutputs,
+  findTemporalClass,
+  isTemporalDuration,
+  type Reading,
+  readTemporalDuration,
+  readTemporalTime,
+  readTime,
+  type TemporalDuration,
+  type TemporalTime,
+} from '../../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 
 /** A Timestamp or Duration to encode. */
@@ -18,12 +31,16 @@ export const noTexts: Record<string, string> = {}
 /** 10,000 years: what google.protobuf.Timestamp and Duration can hold. */
 const msMax = 253_402_300_799_999
 
-/** A Date, an RFC 3339 string, or milliseconds since 1970. */
-export type TimeInput = Date | number | string
+/** A Date, a Temporal instant or zoned time, an RFC 3339 string, or milliseconds since 1970. */
+export type TimeInput = Date | TemporalTime | number | string
+
+/** Tells a time from a duration where either may be given. Numbers and text are durations there. */
+export const isTimeObject = (value: unknown): value is Date | TemporalTime =>
+  types.isDate(value) || (findTemporalClass(value) !== undefined && !isTemporalDuration(value))
 
 export function wireTime(value: TimeInput | undefined, field: string): Span | null {
   if (value === undefined) return null
-  const ms = Math.ceil(typeof value === 'string' ? parseTimeMs(value, field) : Number(value))
+  const ms = Math.ceil(parseTimeMs(value, field))
   if (!(Math.abs(ms) <= msMax) || value === null || typeof value === 'boolean') {
     throw invalidArgument(field, 'is not a time: give a Date, or milliseconds since 1970')
   }
@@ -42,14 +59,23 @@ export function wireTime(value: TimeInput | undefined, field: string): Span | nu
  */
 const [secondsMin, secondsMax] = [1e9, 1e11]
 
-function parseTimeMs(text: string, field: string): number {
-  const read = readTime(text)
+function parseTimeMs(value: TimeInput, field: string): number {
+  const read = typeof value === 'string' ? readTime(value) : readTemporalTime(value)
+  return read === undefined ? Number(value) : unwrapReading(read, field)
+}
+
+export function unwrapReading(read: Reading<number>, field: string): number {
   if (read.ok) return read.value
   throw invalidArgument(field, `${read.wrong}: ${read.howToFix}`)
 }
 
-export function wireDuration(ms: number | undefined, field: string): Span | null {
-  if (ms === undefined) return null
+export function wireDuration(
+  given: number | TemporalDuration | undefined,
+  field: string,
+): Span | null {
+  if (given === undefined) return null
+  const read = readTemporalDuration(given)
+  const ms = read === undefined ? (given as number) : unwrapReading(read, field)
   if (!(Math.abs(ms) <= msMax)) throw invalidArgument(field, 'must be a number of milliseconds')
   const whole = Math.ceil(ms)
   const seconds = Math.trunc(whole / 1_000)
@@ -60,7 +86,10 @@ export function wireTimes(times: readonly TimeInput[] | undefined, field: string
   return times?.flatMap((time, i) => wireTime(time, `${field}[${i}]`) ?? []) ?? []
 }
 
-export function wireDurations(all: readonly number[] | undefined, field: string): Span[] {
+export function wireDurations(
+  all: readonly (number | TemporalDuration)[] | undefined,
+  field: string,
+): Span[] {
   return all?.flatMap((ms, i) => wireDuration(ms, `${field}[${i}]`) ?? []) ?? []
 }
 

@@ -3,6 +3,7 @@
 // polling.
 
 import { randomUUID } from 'node:crypto'
+import { refuseOpaqueObject } from '../base/shape.ts'
 import type { Schedule } from '../../proto/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 import type { NamespaceOptions, ReadOptions } from './client-types.ts'
@@ -30,6 +31,7 @@ export class Calls {
 
   /** The namespace of a request: the caller's choice, or the client's default. */
   scope(options: NamespaceOptions): { readonly namespace: string } {
+    refuseOpaqueObject(options, 'options')
     return { namespace: options.namespace ?? this.namespace }
   }
 
@@ -40,6 +42,7 @@ export class Calls {
   }
 
   budget(options: CallOptions = {}): Budget {
+    refuseOpaqueObject(options, 'options')
     const deadlineMs = checkedDeadlineMs(options.deadlineMs ?? this.defaults.deadlineMs)
     return {
       endsMs: monotonicMs() + deadlineMs,

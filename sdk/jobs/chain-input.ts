@@ -2,6 +2,7 @@
 // not exist yet when the chain is stored. The step's payload therefore only names the member that
 // will produce it, and the worker fetches the result. The clients of all languages use this format.
 
+import { parseJsonToForward } from '../../proto/read/exact-json.ts'
 import type { SchedulerClient } from '../client.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { InvalidResult } from '../worker/worker-outcomes.ts'
@@ -84,7 +85,7 @@ function parseReference(payload: Uint8Array): Reference {
 
 function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text)
+    return parseJsonToForward(text)
   } catch {
     return undefined
   }

@@ -4,6 +4,7 @@
 
 import { wallMs } from '../base/clock.ts'
 import { invalidArgument } from '../base/errors.ts'
+import { msOf, wireTime } from '../base/wire-values.ts'
 import type { TaskInput } from '../generated/types.ts'
 import type { AnyIterable, ChildInput } from '../tasks/group-client.ts'
 import { requireUnconsumed } from '../tasks/group-client.ts'
@@ -44,6 +45,6 @@ export async function* applyToChildren(
 
 /** A task without a time of its own comes before any time. */
 function estimateDueMs({ at, delayMs }: TaskInput): number {
-  if (at !== undefined) return new Date(at).getTime()
+  if (at !== undefined) return msOf(wireTime(at, 'at')) as number
   return delayMs === undefined ? -Infinity : wallMs() + delayMs
 }

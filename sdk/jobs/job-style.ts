@@ -4,7 +4,7 @@
 // accepted too.
 
 import { invalidArgument } from '../base/errors.ts'
-import type { Check } from '../base/shape.ts'
+import { type Check, refuseOpaqueObject } from '../base/shape.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
 
 /** The names that jobs use instead of the plain client's. */
@@ -66,6 +66,7 @@ export function toPlainStyle(value: unknown, check: Check, field: string): unkno
     return item ? value.map((one, at) => toPlainStyle(one, item, `${field}[${at}]`)) : value
   }
   if (fields === undefined || typeof value !== 'object' || value === null) return value
+  refuseOpaqueObject(value, field)
   const given = Object.entries(value).filter(([, one]) => one !== undefined)
   const plain = given.map(([name, one]): [string, unknown] => {
     const own = fields.get(name)

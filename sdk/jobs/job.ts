@@ -7,6 +7,7 @@ import type { SchedulerClient } from '../client.ts'
 import { type FieldViolation, invalidArgument, SchedulerError } from '../base/errors.ts'
 import { taskTemplateToWire } from '../generated/to-wire.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
+import { refuseOpaqueObject } from '../base/shape.ts'
 import { withoutUnset } from '../base/wire-values.ts'
 import type { PauseOptions, ResumeOptions, Schedule } from '../resources/schedule-types.ts'
 import type { BatchOutcomes } from '../worker/worker-batch.ts'
@@ -155,14 +156,16 @@ export class Job<
    */
   async enqueueMany(
     inputs: readonly Given[],
-    options?: Omit<EnqueueOptions, 'id'> | ((input: Given, index: number) => EnqueueOptions),
+    options?:
+      | Omit<EnqueueOptions, 'id'>
+      | ((input: Given, index: number) => Awaitable<EnqueueOptions>),
   ): Promise<JobHandle<Result>[]> {
     if (!Array.isArray(inputs as unknown)) throw invalidArgument('inputs', 'must be a list')
     if (typeof options === 'object' && 'id' in options) {
       throw invalidArgument('id', 'names one job: give a function that returns the options of each')
     }
     const tasks = inputs.map(async (input, at) => {
-      const own = typeof options === 'function' ? options(input, at) : options
+      const own = typeof options === 'function' ? await options(input, at) : options
       return await this.buildTask(input, own, `inputs[${at}]`)
     })
     const all = await Promise.all(tasks)
@@ -199,6 +202,7 @@ export class Job<
     build: (own: EnqueueOptions) => Promise<TaskInput>,
   ): Planned<Result> {
     this.refuseDigest('be in a group')
+    refuseOpaqueObject(options, 'options')
     const { name, after, runIfFailed, ...own } = options
     if ('id' in own)
       throw invalidArgument(

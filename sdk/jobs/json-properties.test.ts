@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { parseExactJson } from '../../proto/index.ts'
 import * as v from 'valibot'
 import { z } from 'zod'
 import * as fc from '../../scripts/testing/fast-check.ts'
@@ -75,7 +76,7 @@ const leaves = fc.constantFrom(
     ),
     times,
   ),
-  unsafe(z.bigint(), v.bigint(), fc.bigInt()),
+  safe(z.bigint(), v.bigint(), fc.bigInt({ min: -(2n ** 64n), max: 2n ** 64n })),
   unsafe(z.unknown(), v.unknown(), anything),
   unsafe(z.date().catch(new Date(0)), v.fallback(v.date(), new Date(0)), dates),
   unsafe(z.date().or(z.string()), v.union([v.date(), v.string()]), fc.oneof(dates, times)),
@@ -116,9 +117,10 @@ const cases = fc
     type.values.map((value) => ({ schema: type[library], value, isSafe: type.isSafe })),
   )
 
-/** Removes the two differences that `===` and reading a field cannot see: -0 and unset fields. */
+/** Removes the differences that leave a value the same: -0, unset fields, and an integer's type. */
 function normalize(value: unknown): unknown {
   if (value === 0) return 0
+  if (typeof value === 'bigint') return parseExactJson(String(value))
   if (Array.isArray(value)) return Array.from(value, normalize)
   if (value?.constructor !== Object) return value
   const set = Object.entries(value as object).filter(([, one]) => one !== undefined)

@@ -53,11 +53,10 @@ test('a Date survives in a union, and a time that is wrong otherwise says so', a
   assert.match(String(await passed(at, z.date().max(new Date(0), 'is too late'))), /is too late/)
 })
 
-test('a Date that would be dropped, replaced or left as text is refused', async () => {
+test('a Date that would be dropped or replaced is refused', async () => {
   const schemas = [
     z.union([z.object({ id: z.int(), at: z.date() }), z.object({ id: z.int() })]),
     z.object({ at: z.date().catch(new Date(0)) }),
-    z.object({ at: z.union([z.date(), z.string()]) }),
   ]
   for (const one of schemas)
     assert.match(String(await passed({ id: 1, at }, one)), /^at: would change/)
@@ -69,6 +68,44 @@ test('a Date that would be dropped, replaced or left as text is refused', async 
   })
   const given = { at, day: '2030-01-01' }
   assert.partialDeepStrictEqual(await passed(given, z.union([member, z.int()])), given)
+})
+
+test('a Date that the schema also takes as text is sent as its text, and reported as a change', async () => {
+  for (const field of [z.any(), z.union([z.date(), z.string()])]) {
+    const schema = z.object({ at: field })
+    assert.deepEqual(await passed({ at }, schema), { at: at.toISOString() })
+    assert.partialDeepStrictEqual(await serializeInput({ at }, schema), { change: { field: 'at' } })
+  }
+})
+
+test('an integer becomes a bigint only if a number would change it', async () => {
+  const json =
+    '[1234567890123456789,-9007199254740993,9007199254740992,1234567890123456800,1e30,0.12345678901234567,"12345678901234567890"]'
+  const value = [
+    1234567890123456789n,
+    -9007199254740993n,
+    2 ** 53,
+    1234567890123456800,
+    1e30,
+    0.12345678901234567,
+    '12345678901234567890',
+  ]
+  assert.deepEqual(await parseAndValidate(json, undefined), { ok: true, value, json })
+  assert.match(
+    String(await passed({ id: value[0] }, z.object({ id: z.number() }))),
+    /^id: .*bigint/,
+  )
+})
+
+test('a schema that asks for a bigint gets the one that was sent, whatever its size', async () => {
+  const given = { ids: [7n, 2n ** 60n, 1234567890123456800n, 1234567890123456789n], count: 7, at }
+  const zod = z.object({ ids: z.array(z.bigint()), count: z.number(), at: z.date() })
+  const valibot = v.object({ ids: v.array(v.bigint()), count: v.number(), at: v.date() })
+  for (const schema of [zod, valibot, z.union([zod, z.null()])]) {
+    assert.deepEqual(await passed(given, schema), given)
+  }
+  assert.match(String(await passed({ ...given, count: 'a' }, zod)), /^count: [^;]*$/)
+  assert.match(String(await passed(7n, z.bigint().catch(0n))), /^would change/)
 })
 
 test('a union may have both a Date and a time as text', async () => {
@@ -94,7 +131,7 @@ test('an instance of a class arrives as its fields', async () => {
 test('a value that JSON would lose is refused with its field, also without a schema', async () => {
   const circle: Record<string, unknown> = {}
   circle['self'] = circle
-  const lost = [new Map(), Number.NaN, 1n, Promise.resolve(), new Date(Number.NaN), () => {}]
+  const lost = [new Map(), Number.NaN, Promise.resolve(), new Date(Number.NaN), () => {}]
   for (const value of lost) assert.match(String(await passed({ a: [value] })), /^a\[0\]: is .*JSON/)
   assert.match(String(await passed(circle)), /^self\.self.*: is circular/)
   assert.deepEqual(await passed({ a: undefined, b: null }), { b: null })

@@ -1,13 +1,25 @@
 // Serializes, parses and validates the inputs and results of jobs. A value is sent as JSON in the
-// form that its schema accepts, before any transforms. Dates are sent as text, and are restored
-// where the schema requires a Date.
+// form that its schema accepts, before any transforms. Dates are sent as text and bigints as
+// integers, and both are restored where the schema requires them.
 //   CLIENT-22. The sender validates the JSON that the receiver will read, rather than the original
 //       value. A value that JSON cannot represent is therefore rejected by the sender, and no
 //       transform is applied to a value twice.
 
 import { isDeepStrictEqual, types } from 'node:util'
+import { parseExactJson, stringifyExactJson } from '../../proto/read/exact-json.ts'
 import type { FieldViolation } from '../base/errors.ts'
-import { depthMax, type Holder, isHolder, keysOf, validateWithDates } from './json-dates.ts'
+import {
+  classOf,
+  findJsonLoss,
+  formatPath,
+  hasToJson,
+  type Holder,
+  isHolder,
+  isPlainObject,
+  newSurvey,
+  type Survey,
+} from '../base/json-loss.ts'
+import { asksForBigint, depthMax, keysOf, validateRestored } from './json-restore.ts'
 import { isUnchecked, type Issue, type StandardSchema } from './standard-schema.ts'
 
 export type Checked =
@@ -38,16 +50,16 @@ export function serializeInput(
   given: unknown,
   schema: StandardSchema | undefined,
 ): Checked | Promise<Checked> {
-  const survey = { isAltered: false, hasDate: false }
+  const survey = newSurvey()
   const sent = serialize(given, survey)
   if (!sent.ok) return sent
   if (!survey.isAltered) return schema === undefined ? sent : parseAndValidate(sent.json, schema)
   if (schema !== undefined) {
     // `unchecked` promises no Date, so losing one is only a change, as it is without a schema.
-    const hasDate = survey.hasDate && !isUnchecked(schema)
-    return validateAltered(given, sent.json, schema, { ...survey, hasDate })
+    const hasRestorable = survey.hasRestorable && !isUnchecked(schema)
+    return validateAltered(given, sent.json, schema, { ...survey, hasRestorable })
   }
-  const path = findChange([given, given, JSON.parse(sent.json || 'null')])
+  const path = findChange([given, given, parseExactJson(sent.json || 'null')])
   return path === undefined ? sent : { ...sent, change: describeChange(path) }
 }
 
@@ -59,21 +71,21 @@ export function serializeResult(
   returned: unknown,
   schema: StandardSchema | undefined,
 ): Checked | Promise<Checked> {
-  const survey = { isAltered: false, hasDate: false }
+  const survey = newSurvey()
   const sent = serialize(returned, survey)
   if (!sent.ok || schema === undefined) return sent
-  if (survey.hasDate && !isUnchecked(schema))
+  if (survey.hasRestorable && !isUnchecked(schema))
     return validateAltered(returned, sent.json, schema, survey)
   return parseAndValidate(sent.json, schema)
 }
 
 function serialize(value: unknown, survey: Survey): Checked {
   try {
-    const lost = findJsonLoss(value, survey, 0)
-    if (lost === undefined) return { ok: true, value, json: JSON.stringify(value) ?? '' }
+    const lost = findJsonLoss(value, survey, depthMax)
+    if (lost === undefined) return { ok: true, value, json: stringifyExactJson(value) ?? '' }
     return refused(formatPath(lost.path), `${lost.what}, which JSON cannot hold`)
   } catch (error) {
-    // A getter or a `toJSON` method has thrown, or the latter has returned a bigint.
+    // A getter or a `toJSON` method has thrown.
     return refused('', `cannot be written as JSON: ${error instanceof Error ? error.message : ''}`)
   }
 }
@@ -84,14 +96,15 @@ const howToKeep =
 /**
  * Validates a value that JSON alters, such as one with a Date. A schema that also accepts the
  * altered form, or that replaces invalid values, reports no issue. So this compares the schema's
- * output for the original value with its output for the JSON. A Date that the schema would lose is
- * refused, and any other difference is reported as a `change`.
+ * output for the original value with its output for the JSON. A Date or bigint that the schema would
+ * drop or replace is refused. Any other difference, such as a Date that arrives as its text, is
+ * reported as a `change`.
  */
 async function validateAltered(
   given: unknown,
   json: string,
   schema: StandardSchema,
-  { hasDate }: Survey,
+  { hasRestorable }: Survey,
 ): Promise<Checked> {
   // A schema that was written for the JSON form may throw on the original value.
   const validateGiven = async () => await schema['~standard'].validate(given)
@@ -111,11 +124,14 @@ async function validateAltered(
   const again = await validateGiven()
   const repeated = again.issues === undefined ? again.value : meant.value
   const versions = [meant.value, repeated, arrives.value] as const
-  const lostDate = hasDate ? findChange(versions, types.isDate) : undefined
-  if (lostDate !== undefined) return { ok: false, violations: [describeChange(lostDate)] }
+  const lost = hasRestorable ? findChange(versions, isLost) : undefined
+  if (lost !== undefined) return { ok: false, violations: [describeChange(lost)] }
   const path = findChange(versions)
   return path === undefined ? arrives : { ...arrives, change: describeChange(path) }
 }
+
+const isLost = (meant: unknown, arrives: unknown): boolean =>
+  typeof meant === 'bigint' || (types.isDate(meant) && meant.toJSON() !== arrives)
 
 const describeChange = (path: readonly PropertyKey[]): FieldViolation => ({
   field: formatPath(path),
@@ -128,14 +144,16 @@ const describeChange = (path: readonly PropertyKey[]): FieldViolation => ({
  */
 function findChange(
   [meant, again, arrives]: readonly [unknown, unknown, unknown],
-  matters: (part: unknown) => boolean = () => true,
+  matters: (part: unknown, arrives: unknown) => boolean = () => true,
   ancestors = new Set<unknown>(),
 ): PropertyKey[] | undefined {
   if (!isFieldsOnly(meant)) {
-    return matters(meant) && !isSame(meant, arrives) && isSame(meant, again) ? [] : undefined
+    return matters(meant, arrives) && !isSame(meant, arrives) && isSame(meant, again)
+      ? []
+      : undefined
   }
   if (!isHolder(arrives)) {
-    return matters(meant) ? [] : findChange([meant, again, {}], matters, ancestors)
+    return matters(meant, arrives) ? [] : findChange([meant, again, {}], matters, ancestors)
   }
   // A schema's transform may have built a circular value.
   if (ancestors.has(meant)) return undefined
@@ -153,6 +171,8 @@ function findChange(
 function isSame(a: unknown, b: unknown): boolean {
   // Under Jest, two Dates may have different prototypes.
   if (types.isDate(a) && types.isDate(b)) return Number(a) === Number(b)
+  // A bigint and the number that its digits are read as are the same integer.
+  if (typeof a === 'bigint' && typeof b === 'number') return parseExactJson(String(a)) === b
   return a === b || isDeepStrictEqual(a, b)
 }
 
@@ -167,24 +187,13 @@ function isFieldsOnly(value: unknown): value is Holder {
   return classOf(value) === 'Object' && (!hasMethods || Object.keys(value).length > 0)
 }
 
-/** Also recognizes the objects of another realm, such as Jest's sandbox. */
-function isPlainObject(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === null || Object.getPrototypeOf(prototype) === null
-}
-
-const hasToJson = (value: Holder): boolean => typeof value['toJSON'] === 'function'
-
-const classOf = (value: object): string =>
-  Object.prototype.toString.call(value).slice('[object '.length, -1)
-
 export async function parseAndValidate(
   json: string,
   schema: StandardSchema | undefined,
 ): Promise<Checked> {
   let value: unknown
   try {
-    if (json !== '') value = JSON.parse(json)
+    if (json !== '') value = parseExactJson(json)
   } catch (error) {
     return refused('', `it is not JSON (${(error as Error).message})`)
   }
@@ -193,7 +202,7 @@ export async function parseAndValidate(
   let result = await standard.validate(value)
   if (result.issues === undefined) return { ok: true, value: result.value, json }
   const firstIssues = result.issues
-  if (json !== '') result = await validateWithDates(json, schema, firstIssues)
+  if (json !== '') result = await validateRestored(json, schema, firstIssues)
   const { issues = [] } = result
   for (const other of isNothing(value) ? [undefined, {}] : []) {
     if (result.issues !== undefined) result = await standard.validate(other)
@@ -215,7 +224,7 @@ export function violationsText(violations: readonly FieldViolation[]): string {
 }
 
 /** Recognizes "no input", which clients in different languages write as nothing, `null` or `{}`. */
-const isNothing = (value: unknown): boolean => value == null || JSON.stringify(value) === '{}'
+const isNothing = (value: unknown): boolean => value == null || stringifyExactJson(value) === '{}'
 
 /**
  * Returns an issue's message. If a time was rejected both as text and as a Date, it includes both
@@ -225,58 +234,6 @@ function describeIssue(issue: Issue, firstIssues: readonly Issue[]): string {
   const field = formatPath(keysOf(issue))
   const firsts = firstIssues.filter((one) => formatPath(keysOf(one)) === field)
   const isKnown = firsts.length === 0 || firsts.some(({ message }) => message === issue.message)
-  return isKnown ? issue.message : `as text: ${firsts[0]?.message}; as a Date: ${issue.message}`
-}
-
-function formatPath(keys: readonly PropertyKey[]): string {
-  const steps = keys.map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
-  return steps.join('').replace(/^\./, '')
-}
-
-interface Loss {
-  readonly path: PropertyKey[]
-  readonly what: string
-}
-
-/** What `findJsonLoss` has seen on its way through a value. */
-interface Survey {
-  /** Some part is parsed back as something else, such as a Date as text. */
-  isAltered: boolean
-  hasDate: boolean
-}
-
-/**
- * Finds the first value that `JSON.stringify` would reject, or would silently turn into `null` or
- * `{}`.
- */
-function findJsonLoss(value: unknown, survey: Survey, depth: number): Loss | undefined {
-  const what = depth > depthMax ? 'is circular or too deep' : describeJsonLoss(value)
-  if (what !== undefined) return { path: [], what }
-  if (!isHolder(value)) return undefined
-  if (hasToJson(value)) {
-    survey.isAltered = true
-    survey.hasDate ||= types.isDate(value)
-    return undefined
-  }
-  const isList = Array.isArray(value)
-  // JSON writes `undefined` in a list as `null`.
-  survey.isAltered ||= isList ? value.includes(undefined) : !isPlainObject(value)
-  for (const key of isList ? value.keys() : Object.keys(value)) {
-    const loss = findJsonLoss(value[key], survey, depth + 1)
-    if (loss === undefined) continue
-    // Limit the path's length, because the path into a circular structure is endless.
-    if (loss.path.unshift(key) > 8) loss.path.pop()
-    return loss
-  }
-  return undefined
-}
-
-function describeJsonLoss(value: unknown): string | undefined {
-  const type = typeof value
-  if (type === 'number') return Number.isFinite(value) ? undefined : `is ${String(value)}`
-  if (type === 'bigint' || type === 'function' || type === 'symbol') return `is a ${type}`
-  if (!isHolder(value) || Array.isArray(value)) return undefined
-  const kind = classOf(value)
-  if (kind === 'Date') return Number.isNaN(Number(value)) ? 'is an invalid Date' : undefined
-  return kind === 'Object' || hasToJson(value) ? undefined : `is of the class ${kind}`
+  if (isKnown || firsts.some(asksForBigint)) return issue.message
+  return `as text: ${firsts[0]?.message}; as a Date: ${issue.message}`
 }

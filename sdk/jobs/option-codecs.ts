@@ -2,6 +2,7 @@
 // '90s' becomes 90000 and 'buffer-one' becomes 'BUFFER_ONE'. The tables in generated-options.ts
 // assign one of these codecs to each option.
 
+import { isTemporalDuration } from '../../proto/index.ts'
 import type { Catchup, RetryInput } from '../generated/types.ts'
 import { type Check, type Fields, flag, listOf, oneOf, shape } from '../base/shape.ts'
 import { explainBullmqOptions } from './bullmq-names.ts'
@@ -48,7 +49,8 @@ export const nested = (plain: Check): Codec => ({
 /** Accepts a whole jitter, or only its maximum. */
 export function jitter(plain: Check): Codec {
   const { check, convert } = nested(plain)
-  const expand = (value: unknown) => (typeof value === 'object' ? value : { max: value })
+  const expand = (value: unknown) =>
+    typeof value === 'object' && !isTemporalDuration(value) ? value : { max: value }
   return {
     check: (value, name) => check(expand(value), name),
     convert: (value, name) => convert(expand(value) as never, name),

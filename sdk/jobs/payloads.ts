@@ -2,6 +2,7 @@
 // defines the errors that retrying cannot fix. The clients of all languages report these errors
 // under the same names.
 
+import { parseJsonToForward } from '../../proto/read/exact-json.ts'
 import { OmittedResult, omissionPrefix } from '../base/handler-result.ts'
 import { describeThrown } from '../base/thrown-values.ts'
 import { NonRetryableError } from '../worker/worker-outcomes.ts'
@@ -50,7 +51,7 @@ export async function decodeInput(
 function removeUnsetMarker(json: string): string {
   if (!json.includes('"$schedd:unset"')) return json
   try {
-    const { '$schedd:unset': marker, ...rest } = JSON.parse(json) as Record<string, unknown>
+    const { '$schedd:unset': marker, ...rest } = parseJsonToForward(json) as Record<string, unknown>
     return marker === undefined ? json : JSON.stringify(rest)
   } catch {
     return json
@@ -59,9 +60,11 @@ function removeUnsetMarker(json: string): string {
 
 /** Splits the payload of a digest into the payloads of its events. */
 export async function splitDigest(name: string, payload: Uint8Array): Promise<Uint8Array[]> {
-  const list = await decodeInput({ name, declaration: {} }, payload)
+  const value = await decodeInput({ name, declaration: {} }, payload)
   // A payload that is not a list was enqueued before the job was changed into a digest.
-  return Array.isArray(list) ? list.map((event) => Buffer.from(JSON.stringify(event))) : [payload]
+  if (!Array.isArray(value)) return [payload]
+  const events = parseJsonToForward(utf8.decode(payload)) as unknown[]
+  return events.map((event) => Buffer.from(JSON.stringify(event)))
 }
 
 /**
@@ -87,7 +90,7 @@ export async function toStoredResult(
 ): Promise<unknown> {
   try {
     const checked = await serializeResult(returned, output)
-    if (checked.ok) return checked.json === '' ? undefined : JSON.parse(checked.json)
+    if (checked.ok) return checked.json === '' ? undefined : parseJsonToForward(checked.json)
     return new OmittedResult(violationsText(checked.violations))
   } catch (error) {
     return new OmittedResult(`its schema has thrown: ${describeThrown(error).message}`)

@@ -36,15 +36,17 @@ type JsonValue =
 
 /**
  * The type of a value after `JSON.stringify` and `JSON.parse`. For example, a Date becomes a
- * string.
+ * string, and a small bigint becomes a number.
  */
 export type AfterJson<T> = T extends { toJSON(): infer Json }
   ? Json
-  : T extends JsonValue | void
-    ? T
-    : T extends object
-      ? { [Key in keyof T]: AfterJson<T[Key]> }
-      : T
+  : T extends bigint
+    ? number | bigint
+    : T extends JsonValue | void
+      ? T
+      : T extends object
+        ? { [Key in keyof T]: AfterJson<T[Key]> }
+        : T
 
 /**
  * T if it survives JSON unchanged. Otherwise it is a type that causes a compile error, because only

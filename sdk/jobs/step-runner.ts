@@ -5,11 +5,12 @@
 //       later attempt would read from the stored step.
 
 import { createHash } from 'node:crypto'
+import { parseExactJson, type TemporalTime } from '../../proto/index.ts'
 import { monotonicMs, type StartTimer, startTimer } from '../base/clock.ts'
 import type { SchedulerError } from '../base/errors.ts'
 import { generatorText, isGeneratorFunction } from '../base/generator-functions.ts'
 import { describeThrown, readProperty, toTestable } from '../base/thrown-values.ts'
-import { wireDuration, wireTime } from '../base/wire-values.ts'
+import { isTimeObject, wireDuration, wireTime } from '../base/wire-values.ts'
 import type { SchedulerClient } from '../client.ts'
 import { reportWhileRunning } from '../worker/running-steps.ts'
 import { type Assigned, isCausedBy } from '../worker/worker-attempt.ts'
@@ -118,18 +119,17 @@ export class StepRunner implements Steps {
       const attemptNumber = (stored?.attemptCount ?? 0) + 1
       const json = isDone ? stored.result : await this.#runAndSave(name, attemptNumber, work)
       if (json === unsettled) return unsettled
-      return (json === '' ? undefined : JSON.parse(json)) as AfterJson<Awaited<T>>
+      return (json === '' ? undefined : parseExactJson(json)) as AfterJson<Awaited<T>>
     })
   }
 
-  sleep(given: string, until: Duration | Date, stray?: unknown): Promise<void> {
+  sleep(given: string, until: Duration | Date | TemporalTime, stray?: unknown): Promise<void> {
     return this.#take<void>(given, 'SLEEP', async (name, stored) => {
       this.#checkOptions('sleep', name, stray, stored)
       if (stored !== undefined) return undefined
-      const time =
-        until instanceof Date
-          ? { sleepUntil: wireTime(until, 'until') }
-          : { sleep: wireDuration(Math.max(0, parseDurationOption(until, 'until')), 'until') }
+      const time = isTimeObject(until)
+        ? { sleepUntil: wireTime(until, 'until') }
+        : { sleep: wireDuration(Math.max(0, parseDurationOption(until, 'until')), 'until') }
       await this.#store.save({ name, ...time })
       return unsettled
     })
@@ -142,15 +142,14 @@ export class StepRunner implements Steps {
         throw new InvalidStep(name, "it needs a timeout, as in { timeout: '3d' }")
       if (stored !== undefined) return await readSignal(stored, options)
       const { timeout } = options
-      const time =
-        timeout instanceof Date
-          ? { signalUntil: wireTime(timeout, 'timeout') }
-          : {
-              signalTimeout: wireDuration(
-                Math.max(0, parseDurationOption(timeout, 'timeout')),
-                'timeout',
-              ),
-            }
+      const time = isTimeObject(timeout)
+        ? { signalUntil: wireTime(timeout, 'timeout') }
+        : {
+            signalTimeout: wireDuration(
+              Math.max(0, parseDurationOption(timeout, 'timeout')),
+              'timeout',
+            ),
+          }
       await this.#store.save({ name, ...time })
       return unsettled
     })

@@ -1,5 +1,6 @@
 // The public types and errors of a job's steps.
 
+import type { TemporalTime } from '../../proto/index.ts'
 import { shareAcrossCopies } from '../base/class-brands.ts'
 import { NonRetryableError } from '../worker/worker-outcomes.ts'
 import type { Duration } from './durations.ts'
@@ -21,7 +22,7 @@ export interface Steps {
    */
   run<T>(name: string, work: (step: RunningStep) => T): Promise<AfterJson<Awaited<T>>>
   /** Waits for a duration or until a time. The job holds no worker's slot meanwhile. */
-  sleep(name: string, until: Duration | Date): Promise<void>
+  sleep(name: string, until: Duration | Date | TemporalTime): Promise<void>
   /**
    * Resolves with the value of `handle.signal(name, value)`, even if that came first, or with
    * undefined after the timeout. The job holds no worker's slot meanwhile. It can wait for each
@@ -63,7 +64,7 @@ export type StepEnqueueOptions = Pick<CallOnlyOptions, 'id' | 'ifExists' | 'dedu
 
 export interface WaitForOptions<Value = unknown> {
   /** How long to wait or until when, for at most 10 years. */
-  readonly timeout: Duration | Date
+  readonly timeout: Duration | Date | TemporalTime
   /** Checks the value and gives it its type. One that does not fit makes the job a dead letter. */
   readonly schema?: StandardSchema<unknown, Value> | undefined
 }

@@ -6,7 +6,7 @@ import test from 'node:test'
 import * as fc from '../../scripts/testing/fast-check.ts'
 import { payloadOf } from '../base/field-codecs.ts'
 import type { TaskInput } from '../generated/types.ts'
-import { checkLimits, serializeOutboxTask, parseOutboxTask } from './outbox-rows.ts'
+import { checkLimits, serializeOutboxTask, parseOutboxTask, raiseDueTime } from './outbox-rows.ts'
 
 function sent(task: TaskInput): [hex: string, contentType: string] {
   const { payload, contentType } = payloadOf(task)
@@ -35,6 +35,7 @@ test('a payload keeps the text of its row (OUTBOX-4)', () => {
 test('a payload from the outbox equals the one that createTask would send', async () => {
   const payloads = fc.oneof(
     fc.jsonValue(),
+    fc.record({ id: fc.bigInt() }),
     fc.uint8Array(),
     fc.uint8Array().map(({ buffer }) => buffer),
     fc.date({ noInvalidDate: true }),
@@ -65,4 +66,16 @@ test('the outbox takes the ids that a node takes, as do those of Python and Go',
   const ids = JSON.parse(readFileSync(file, 'utf8')) as Record<'valid' | 'invalid', string[]>
   for (const taskId of ids.valid) checkLimits({ taskId })
   for (const taskId of ids.invalid) assert.throws(() => checkLimits({ taskId }), /taskId/, taskId)
+})
+
+test("a row holds Temporal's times and durations as milliseconds", () => {
+  const at = Temporal.ZonedDateTime.from('2030-01-01T01:00[Europe/Berlin]')
+  const retry = { waitsMs: [Temporal.Duration.from('PT1S') as never] }
+  const row = parseOutboxTask(serializeOutboxTask({ at, retry }))
+  assert.deepEqual(row, { at: Date.UTC(2030, 0), retry: { waitsMs: [1_000] } })
+})
+
+test('a due time before 2000 is refused before the commit, but a committed row still runs', () => {
+  assert.throws(() => checkLimits({ at: new Date(0) }), /at: is before the year 2000/)
+  assert.deepEqual(raiseDueTime({ at: 0 }), { at: Date.UTC(2000, 0) })
 })

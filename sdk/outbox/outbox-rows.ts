@@ -3,9 +3,18 @@
 //   OUTBOX-4. A task's payload is copied from its row byte for byte. Parsing and serializing it
 //       again would round a 64-bit id.
 
-import { apiLimits, findTaskIdProblem, namePatterns } from '../../proto/limits.ts'
+import {
+  apiLimits,
+  dueTimeMsMin,
+  findDueTimeProblem,
+  findTaskIdProblem,
+  namePatterns,
+} from '../../proto/limits.ts'
+import { readTemporalDuration, stringifyExactJson } from '../../proto/index.ts'
+import { wallMs } from '../base/clock.ts'
 import { invalidArgument, SchedulerError } from '../base/errors.ts'
 import { payloadOf } from '../base/field-codecs.ts'
+import { isTimeObject, msOf, unwrapReading, wireTime } from '../base/wire-values.ts'
 import type { TaskInput } from '../generated/types.ts'
 
 /**
@@ -30,6 +39,8 @@ export function checkLimits(task: TaskInput): void {
   if (task.at !== undefined && task.delayMs !== undefined) {
     throw invalidArgument('delayMs', 'and at are two times: give one')
   }
+  const timeProblem = findDueTimeProblem(msOf(wireTime(task.at, 'at')), wallMs())
+  if (timeProblem) throw invalidArgument('at', timeProblem)
   if (payloadOf(task).payload.length > apiLimits.payloadBytesMax) {
     const fix = 'store it elsewhere, and send a reference'
     throw invalidArgument('payload', `is longer than 1 MiB: ${fix}`)
@@ -38,15 +49,32 @@ export function checkLimits(task: TaskInput): void {
 
 export function serializeOutboxTask(task: TaskInput): string {
   const { payload, at, ...others } = task
-  const fields = { ...others, at: at instanceof Date ? at.getTime() : at }
+  const timed = { ...others, at: isTimeObject(at) ? msOf(wireTime(at, 'at')) : at }
+  const fields = JSON.parse(JSON.stringify(timed, writeDurationAsMs)) as object
   const isBytes = payload instanceof Uint8Array || payload instanceof ArrayBuffer
   // An object such as a Date serializes to a JSON string, which would be read back as plain text
   // without its quotes. Store it as bytes instead.
-  const isQuoted = typeof payload === 'object' && !isBytes && JSON.stringify(payload)[0] === '"'
-  if (!isBytes && !isQuoted) return JSON.stringify({ ...fields, payload })
+  const isQuoted =
+    typeof payload === 'object' && !isBytes && stringifyExactJson(payload)?.[0] === '"'
+  if (!isBytes && !isQuoted) return stringifyExactJson({ ...fields, payload }) as string
   const { payload: bytes, contentType } = payloadOf(task)
   const payloadBase64 = Buffer.from(bytes).toString('base64')
   return JSON.stringify({ ...fields, payloadBase64, contentType: contentType || undefined })
+}
+
+function writeDurationAsMs(this: Record<string, unknown>, key: string, json: unknown): unknown {
+  // `json` is already the result of `toJSON`, which for a duration is text such as `PT1H`.
+  const read = readTemporalDuration(this[key])
+  return read === undefined ? json : unwrapReading(read, key)
+}
+
+/**
+ * Moves a due time that the server would refuse as too old to the oldest that it accepts. The row's
+ * transaction has committed, so a refusal could no longer reach the caller, and would lose the task.
+ */
+export function raiseDueTime(task: TaskInput): TaskInput {
+  const isTooOld = findDueTimeProblem(msOf(wireTime(task.at, 'at')), wallMs()) !== undefined
+  return isTooOld ? { ...task, at: dueTimeMsMin } : task
 }
 
 /**

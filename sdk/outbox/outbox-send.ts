@@ -6,7 +6,7 @@ import { isQuotaError, SchedulerError } from '../base/errors.ts'
 import { payloadOf } from '../base/field-codecs.ts'
 import { defaultBatchLimits } from '../calls/options.ts'
 import type { Task, TaskInput } from '../generated/types.ts'
-import { toRefusal, parseOutboxTask } from './outbox-rows.ts'
+import { toRefusal, parseOutboxTask, raiseDueTime } from './outbox-rows.ts'
 import { isSameSequence, type Row } from './outbox-sequences.ts'
 import { estimateTaskBytes, wireTaskOf } from '../tasks/task-codec.ts'
 import { msOf, wireTime } from '../base/wire-values.ts'
@@ -61,7 +61,7 @@ export async function sendRows(client: OutboxClient, rows: readonly Row[]): Prom
 function parseRow(row: Row): Sent {
   let task: TaskInput = { taskId: row.request_id }
   try {
-    const stored = parseOutboxTask(row.task)
+    const stored = raiseDueTime(parseOutboxTask(row.task))
     // If the task has a dedupe or ordering key, the server derives its id from the request id.
     const isNamedByServer = stored.dedupe !== undefined || Boolean(stored.orderingKey)
     task = isNamedByServer ? stored : { ...task, ...stored }

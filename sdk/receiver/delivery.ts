@@ -1,5 +1,6 @@
 // The argument of a webhook handler, parsed from the request's headers.
 
+import { parseExactJson } from '../../proto/read/exact-json.ts'
 import { getHeader, type HeaderSource } from './headers.ts'
 
 /** One attempt of a task, received as an HTTP request. */
@@ -33,6 +34,7 @@ export interface Delivery {
    */
   readonly signal: AbortSignal
   text(): string
+  /** Parses the body. An integer that a number would change becomes a bigint. */
   json(): unknown
 }
 
@@ -59,7 +61,7 @@ export function parseDelivery({ id, headers, body }: Received, signal: AbortSign
     awaited: parseAwaitedHeader(getHeader(headers, 'task-awaited')),
     reportToken: getHeader(headers, 'task-report-token'),
     text,
-    json: () => JSON.parse(text()) as unknown,
+    json: () => parseExactJson(text()),
   }
 }
 

@@ -105,7 +105,7 @@ test('a handler that returned has done the work, whatever it returned (RECEIVER-
   const headers = { 'x-odd': 'a\nb', 'Content-Length': '7', Connection: 'close', 'x-fine': 'yes' }
   const upstream = { 'content-encoding': 'gzip', 'content-type': 'text/csv' }
   const returned: Record<string, readonly [answer: unknown, status: number, text: RegExp]> = {
-    bigint: [{ body: { rows: 12n } }, 200, /left out: .*BigInt/],
+    bigint: [{ body: { rows: 12n } }, 200, /^\{"rows":12\}$/],
     cycle: [{ body: cycle }, 200, /left out: .*circular/],
     function: [{ body: () => 1 }, 200, /left out: a function/],
     status: [{ status: 'paid', order: 7 }, 204, /^$/],

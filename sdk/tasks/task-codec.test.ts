@@ -335,10 +335,12 @@ test('schedules are validated as strictly as tasks', () => {
 
 test('a payload that JSON would empty is refused, not sent as {}', () => {
   const refused: [unknown, RegExp][] = [
-    [Promise.resolve({ a: 1 }), /payload: is a Promise.*await it/],
-    [new Map([['a', 1]]), /payload: is a Map/],
-    [new Blob(['a']), /payload: is a Blob/],
-    [{ a: 1n }, /payload: can not be written as JSON: .*BigInt/],
+    [Promise.resolve({ a: 1 }), /payload: is of the class Promise.*await it/],
+    [new Map([['a', 1]]), /payload: is of the class Map/],
+    [new Blob(['a']), /payload: is of the class Blob/],
+    [{ a: [{ tags: new Set(['a']) }] }, /payload\.a\[0\]\.tags: is of the class Set/],
+    [{ total: Number.NaN }, /payload\.total: is NaN/],
+    [{ at: new Date(Number.NaN) }, /payload\.at: is an invalid Date/],
   ]
   for (const [payload, message] of refused) {
     assert.throws(() => wireTaskOf({ webhook, payload } as TaskInput), message)
@@ -346,4 +348,9 @@ test('a payload that JSON would empty is refused, not sent as {}', () => {
   const bytes = new Uint8Array([1, 2])
   assert.deepEqual(wireTaskOf({ webhook, payload: bytes.buffer }).payload, bytes)
   assert.equal(String(wireTaskOf({ webhook, payload: {} }).payload), '{}')
+  const kept = { id: 2n ** 63n - 1n, at: new Date(0), unset: undefined }
+  assert.equal(
+    String(wireTaskOf({ webhook, payload: kept }).payload),
+    '{"id":9223372036854775807,"at":"1970-01-01T00:00:00.000Z"}',
+  )
 })

@@ -42,7 +42,8 @@ test('later attempts get the stored result, whatever its type', async () => {
 
 test('a result that can not be remembered leaves a note; the work is done once (CLIENT-13)', async () => {
   const odd: readonly [result: unknown, kept: unknown][] = [
-    [{ rows: 12n }, /^the result was left out: .*BigInt/],
+    [{ toJSON: () => assert.fail('not now') }, /^the result was left out: not now/],
+    [[2n ** 60n], /^1152921504606846976$/],
     [new Response('sent'), /^sent$/],
   ]
   for (const [result, kept] of odd) {

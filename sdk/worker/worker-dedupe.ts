@@ -1,5 +1,6 @@
 // Idempotent worker handlers, built on the dedupe stores of the webhook receiver.
 
+import { parseLargeIntegers, stringifyExactJson } from '../../proto/read/exact-json.ts'
 import {
   asBinary,
   encodeResult,
@@ -135,14 +136,17 @@ async function serializeResult(result: unknown, createdMs: number | undefined): 
     ? { base64: Buffer.from(bytes).toString('base64') }
     : { value: result }
   try {
-    return JSON.stringify({ ...stored, createdMs })
+    return stringifyExactJson({ ...stored, createdMs }) as string
   } catch (error) {
     return JSON.stringify({ value: omissionNote(error), createdMs })
   }
 }
 
 function parseStoredResult(text: string): unknown {
-  const { value, base64, omitted } = JSON.parse(text) as Stored
+  // The result is written again, so a number may stand only for the digits that it prints.
+  const keepDigits = (digits: string, rounded: number): number | bigint =>
+    String(rounded) === digits ? rounded : BigInt(digits)
+  const { value, base64, omitted } = parseLargeIntegers(text, keepDigits) as Stored
   if (omitted !== undefined) return new OmittedResult(omitted)
   return base64 === undefined ? value : Buffer.from(base64, 'base64')
 }

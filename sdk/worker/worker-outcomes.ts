@@ -1,14 +1,20 @@
 // The errors that a worker's handler may throw, and their conversion to reported outcomes.
 
-import { type MessageInputs, readDuration } from '../../proto/index.ts'
-import { invalidArgument } from '../base/errors.ts'
+import { parseExactJson } from '../../proto/read/exact-json.ts'
+import {
+  type MessageInputs,
+  readDuration,
+  readTemporalDuration,
+  type TemporalDuration,
+  type TemporalTime,
+} from '../../proto/index.ts'
 import { shareAcrossCopies } from '../base/class-brands.ts'
 import { describeThrown, readProperty } from '../base/thrown-values.ts'
-import { wireDuration, wireTime } from '../base/wire-values.ts'
+import { dateOf, isTimeObject, unwrapReading, wireDuration, wireTime } from '../base/wire-values.ts'
 
 /**
  * Throw this to fail the attempt and postpone the retry by at least `delay`. That is a number of
- * milliseconds or a text such as `90s`, and can be up to 366 days.
+ * milliseconds, a text such as `90s` or a `Temporal.Duration`, and can be up to 366 days.
  */
 export class RetryAfter extends Error {
   static {
@@ -18,7 +24,11 @@ export class RetryAfter extends Error {
   override readonly name: string = 'RetryAfter'
   readonly delayMs: number
 
-  constructor(delay: number | string, message = 'try again later', options?: ErrorOptions) {
+  constructor(
+    delay: number | string | TemporalDuration,
+    message = 'try again later',
+    options?: ErrorOptions,
+  ) {
     super(message, options)
     this.delayMs = parseDelay(delay)
   }
@@ -73,11 +83,9 @@ export class UnretriedError extends NonRetryableError {
   }
 }
 
-function parseDelay(delay: number | string): number {
-  if (typeof delay !== 'string') return delay
-  const read = readDuration(delay)
-  if (read.ok) return read.value
-  throw invalidArgument('delay', `${read.wrong}: ${read.howToFix}`)
+function parseDelay(delay: number | string | TemporalDuration): number {
+  const read = typeof delay === 'string' ? readDuration(delay) : readTemporalDuration(delay)
+  return read === undefined ? (delay as number) : unwrapReading(read, 'delay')
 }
 
 export interface SnoozeOptions {
@@ -105,10 +113,17 @@ export class Snooze extends Error {
   readonly until: number | Date
   readonly resetAttempts: boolean
 
-  /** A delay can also be a text such as `5m`. */
-  constructor(until: number | string | Date, { resetAttempts = false }: SnoozeOptions = {}) {
+  /** A delay can also be a text such as `5m`, and both can come from `Temporal`. */
+  constructor(
+    until: number | string | Date | TemporalTime | TemporalDuration,
+    { resetAttempts = false }: SnoozeOptions = {},
+  ) {
     super('the task is put off')
-    this.until = typeof until === 'string' ? parseDelay(until) : until
+    if (until instanceof Date) this.until = until
+    else
+      this.until = isTimeObject(until)
+        ? (dateOf(wireTime(until, 'until')) as Date)
+        : parseDelay(until)
     this.resetAttempts = resetAttempts
   }
 }
@@ -232,7 +247,7 @@ export function decodedPayload(bytes: Uint8Array, contentType: string): unknown 
   if (type !== 'application/json' && !type.endsWith('+json')) return bytes
   if (bytes.length === 0) return undefined
   try {
-    return JSON.parse(Buffer.from(bytes).toString())
+    return parseExactJson(Buffer.from(bytes).toString())
   } catch (cause) {
     throw new NonRetryableError(`the payload is not the ${type} that it says it is`, { cause })
   }

@@ -146,7 +146,7 @@ test('a task completes even if its result must be truncated or omitted (CLIENT-1
   }
   const returned: Record<string, readonly [result: unknown, data: RegExp, truncated: boolean]> = {
     nothing: [undefined, /^$/, false],
-    bigint: [{ rows: 12n }, /left out: .*BigInt/, true],
+    bigint: [{ rows: 12n }, /^{"rows":12}$/, false],
     cycle: [cycle, /left out: .*circular/, true],
     function: [() => 1, /left out: a function/, true],
     symbol: [Symbol('x'), /left out: a symbol/, true],
