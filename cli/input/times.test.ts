@@ -72,6 +72,11 @@ test('a time without a zone is refused: it would mean another one on each machin
   }
 })
 
+test('tomorrow counts from the present, in the zone that the text names', () => {
+  const aheadMs = parseTime('tomorrow 00:00 Tokyo', '--at').getTime() - Date.now()
+  assert.ok(aheadMs > -60_000 && aheadMs <= 86_400_000, String(aheadMs))
+})
+
 test('times read the same in every format', () => {
   // The formats differ in form, never in the instant.
   const text = '2027-01-31T09:00:00Z'

@@ -30,11 +30,11 @@ export function setCommandTimeZone(timeZone: string | undefined): void {
 }
 
 /**
- * Parses an RFC 3339 time, Unix seconds, or a relative time such as `now`, `in 5m`, `+90s`, `5m` or
- * `2h ago`.
+ * Parses an RFC 3339 time, Unix seconds, `tomorrow 09:00 Berlin`, or a relative time such as `now`,
+ * `in 5m`, `+90s`, `5m` or `2h ago`.
  */
 export function parseMoment(text: string, option: string): Moment {
-  const read = readMoment(text, { timeZone: zoneOfCommand })
+  const read = readMoment(text, { timeZone: zoneOfCommand, nowMs: Date.now() })
   if (!read.ok) {
     const isWall = read.wrong.endsWith('in which time zone it is')
     const fix = isWall ? `${read.howToFix}, or give --time-zone Europe/Berlin` : read.howToFix

@@ -29,8 +29,11 @@ export async function adoptZoneForUpdate(
   scheduleId: string,
   texts: readonly unknown[],
 ): Promise<void> {
+  const nowMs = Date.now()
   const lacksZone = (text: unknown): boolean =>
-    typeof text === 'string' && !readMoment(text).ok && readMoment(text, { timeZone: 'UTC' }).ok
+    typeof text === 'string' &&
+    !readMoment(text, { nowMs }).ok &&
+    readMoment(text, { nowMs, timeZone: 'UTC' }).ok
   if (texts.some(lacksZone)) await useStoredZone(session, scheduleId)
 }
 

@@ -3,6 +3,7 @@
 
 import { readDuration } from './duration.ts'
 import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
+import { spellOutDay, splitZone } from './spoken-time.ts'
 import { findOffsets, findStartOfDay, interpretAsUtc, type WallTime } from './wall-time.ts'
 import { isDateAlone, spellOutTime } from './written-time.ts'
 import { checkZoneAbbreviation } from './zone-name.ts'
@@ -10,6 +11,11 @@ import { checkZoneAbbreviation } from './zone-name.ts'
 export interface TimeOptions {
   /** The zone of a time without an offset, such as `Europe/Berlin`. Default: refuse such times. */
   readonly timeZone?: string | undefined
+}
+
+interface MomentOptions extends TimeOptions {
+  /** The present, from which `tomorrow` counts. Default: refuse such words. */
+  readonly nowMs?: number
 }
 
 /** An absolute or a relative time; `delayMs` is negative for the past. */
@@ -144,9 +150,20 @@ function readEpoch(text: string): Reading<Moment> {
 
 /**
  * Parses like {@link readTime}, plus `now`, `in 5m`, `+90s`, `5m`, `2h ago`, `1767225600`, and
- * dates with one meaning such as `31.01.2035 9:00`.
+ * dates with one meaning such as `31.01.2035 9:00` or `3pm tomorrow`. A zone's name at the end of
+ * the text overrides `options.timeZone`.
  */
-export function readMoment(text: string, options: TimeOptions = {}): Reading<Moment> {
+export function readMoment(text: string, options: MomentOptions = {}): Reading<Moment> {
+  const whole = readMomentInZone(text, options)
+  const named = whole.ok ? undefined : splitZone(text)
+  if (named === undefined) return whole
+  if (!readMomentInZone(named.rest, {}).ok) {
+    return readMomentInZone(named.rest, { ...options, timeZone: named.timeZone })
+  }
+  return unreadable(`${quoteInput(named.rest)} is the same in every zone`, 'leave the zone out')
+}
+
+function readMomentInZone(text: string, options: MomentOptions): Reading<Moment> {
   const trimmed = text.trim()
   if (/^now$/i.test(trimmed)) return readAs({ delayMs: 0 })
   if (/^\d+(?:\.\d+)?$/.test(trimmed)) return readEpoch(trimmed)
@@ -157,6 +174,9 @@ export function readMoment(text: string, options: TimeOptions = {}): Reading<Mom
     const isPast = before === '-' || after !== ''
     return readAs({ delayMs: isPast ? -delay.value : delay.value })
   }
+  const { nowMs, timeZone } = options
+  const dated = nowMs === undefined ? undefined : spellOutDay(trimmed, nowMs, timeZone)
+  if (dated !== undefined) return dated.ok ? readMomentInZone(dated.value, { timeZone }) : dated
   const spelled = pattern.test(trimmed) ? readAs(text) : spellOutTime(text)
   if (spelled?.ok === false) return spelled
   const time = readTime(readDate(text) ?? spelled?.value ?? text, options)

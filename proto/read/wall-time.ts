@@ -31,8 +31,7 @@ const dayMs = 86_400_000
 
 /** The UTC offsets, in ms, at which a zone shows this time; undefined for an unknown zone. */
 export function findOffsets(wallUtcMs: number, timeZone: string): readonly number[] | undefined {
-  if (last?.timeZone !== timeZone) last = { timeZone, format: createFormatter(timeZone) }
-  const { format } = last
+  const format = formatterOf(timeZone)
   if (format === undefined) return undefined
   const near = [-dayMs, 0, dayMs].map((away) => offsetAt(format, wallUtcMs + away))
   const offsets = [...new Set(near)].sort((a, b) => b - a)
@@ -49,6 +48,17 @@ export function findStartOfDay(midnightUtcMs: number, timeZone: string): number 
     (wallMs) => findOffsets(wallMs, timeZone) ?? [],
   )
   return midnightUtcMs - offset
+}
+
+/** Returns the date, as `2027-01-31`, that a zone has at an instant. An unknown zone is UTC. */
+export function findLocalDate(atMs: number, timeZone: string): string {
+  const format = formatterOf(timeZone)
+  return new Date(atMs + (format ? offsetAt(format, atMs) : 0)).toISOString().slice(0, 10)
+}
+
+function formatterOf(timeZone: string): Intl.DateTimeFormat | undefined {
+  if (last?.timeZone !== timeZone) last = { timeZone, format: createFormatter(timeZone) }
+  return last.format
 }
 
 /** The last formatter is cached: creating one is slow, and a file has many times in one zone. */

@@ -65,7 +65,8 @@ An error has three lines: what happened, why (with its [code](errors.md)), and w
 ## Values
 
 - **Times** are RFC 3339, seconds since 1970, \`now\`, or relative to the server's clock:
-  \`"in 5m"\`, \`+90s\`, \`"2h ago"\`. A time without an offset needs \`--tz Europe/Berlin\`,
+  \`"in 5m"\`, \`+90s\`, \`"2h ago"\`. You can also write \`"tomorrow 09:00 Europe/Berlin"\` or
+  \`"3pm today New York"\`. A time without an offset or a zone needs \`--tz Europe/Berlin\`,
   except in \`schedule update\`, which reads it in the schedule's zone.
 - **A date** is its whole day in a schedule's \`--end\` and \`--exclude-time\`. As a bound it is the
   start of that day, so \`--from 2027-01-01 --until 2027-02-01\` is January. A stored schedule's

@@ -103,6 +103,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
     mayImport: [
       'proto/gen/types.ts',
       'proto/field-list.ts',
+      'proto/read/index.ts',
       'proto/read/text.ts',
       'cli/input/job-input.ts',
       'cli/resource-files/resource-documents.ts',
