@@ -9,6 +9,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { Document, isMap, isSeq } from 'yaml'
 import { defined } from '#base/assert'
 import { loadConfig, type NodeConfig, parseConfig, setupTools } from '#engine'
+import { readDamagedText } from '#proto/text'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
 const { keyFileNames } = setupTools
@@ -234,7 +235,7 @@ export function rethrowAsUsageError(error: unknown): never {
 
 export function readProtectedFile(file: string): string {
   try {
-    return fs.readFileSync(file, 'utf8')
+    return readDamagedText(fs.readFileSync(file))
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
     const remedy = isMissing ? 'correct the path' : 'run this as root'

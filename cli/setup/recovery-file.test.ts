@@ -109,6 +109,18 @@ test('--identity takes a recovery file as well as a file of age-keygen', (t) => 
   assert.deepEqual(readBackupIdentities(path), keys)
 })
 
+test('a file that Windows has saved again still restores', (t) => {
+  const { build, path } = setUp(t)
+  const recovery = build('AGE-SECRET-KEY-1A')
+  writeRecoveryFile(out, path, recovery)
+  const text = fs.readFileSync(path, 'utf8').replaceAll('\n', '\r\n')
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    fs.writeFileSync(path, `\uFEFF${text}`, encoding)
+    assert.deepEqual(readRecoveryFile(path).files, recovery.files)
+    assert.deepEqual(readBackupIdentities(path), ['AGE-SECRET-KEY-1A'])
+  }
+})
+
 test('a truncated file is refused, and is not overwritten', (t) => {
   const { build, path } = setUp(t)
   writeRecoveryFile(out, path, build())

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { setupTools } from '#engine'
 import type { MessageOutputs } from '#proto'
 import { SchedulerClient } from '#sdk'
+import { readDamagedText } from '#proto/text'
 import { UsageError } from '../process/failure.ts'
 import type { Member, NodeLocation } from './own-node.ts'
 import { loadRootKey } from './tokens.ts'
@@ -34,7 +35,7 @@ export class Registry implements Disposable {
   readonly #client: SchedulerClient
 
   constructor({ tls, access }: Keys, endpoints: readonly string[]) {
-    const authority = readFileSync(tls?.authorityFile ?? '', 'utf8')
+    const authority = readDamagedText(readFileSync(tls?.authorityFile ?? ''))
     const apiKey = loadRootKey(access?.rootKeyFile)
     this.#client = new SchedulerClient({
       endpoints,

@@ -4,6 +4,7 @@ import { randomBytes, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { defined } from '#base/assert'
 import { type NodeConfig, setupTools } from '#engine'
+import { readDamagedText } from '#proto/text'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { parseDuration } from '../input/times.ts'
@@ -51,5 +52,5 @@ function newToken(config: NodeConfig, lifeMs: number): string {
 }
 
 export function loadRootKey(path = ''): string {
-  return runWithUsageErrors(() => readRootKey(path, (file) => readFileSync(file, 'utf8')))
+  return runWithUsageErrors(() => readRootKey(path, (file) => readDamagedText(readFileSync(file))))
 }

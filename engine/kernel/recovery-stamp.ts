@@ -3,9 +3,10 @@
 // each setting and key that a restore depends on, and no secret.
 
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
+import { readTextFile } from './text-file.ts'
 import { memoized } from './caches.ts'
 import type { NodeConfig } from './config.ts'
 
@@ -87,7 +88,7 @@ function hashValues(values: Readonly<Record<string, string | undefined>>): Finge
 
 function tryRead(path: string | undefined): string | undefined {
   try {
-    return path === undefined ? undefined : readFileSync(path, 'utf8')
+    return path === undefined ? undefined : readTextFile(path)
   } catch {
     return undefined
   }

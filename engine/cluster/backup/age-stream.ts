@@ -1,11 +1,11 @@
 // Encrypts and decrypts streams in the age format, in a thread: the cipher is plain JavaScript and
 // would hold up the event loop (measured: 80 MiB per second of CPU).
 
-import { readFileSync } from 'node:fs'
 import { extname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { Worker } from 'node:worker_threads'
 import { defined } from '#base/assert'
+import { readTextFile } from '#engine/kernel/text-file'
 import type { AgeKeys } from './age-thread-main.ts'
 
 /** A failure of the encryption or decryption itself, as opposed to an error of the input stream. */
@@ -46,7 +46,7 @@ export async function* pipeThroughAge(
 
 /** Reads the private keys from a file that age-keygen wrote, or from a recovery file's list. */
 export function readIdentities(path: string): string[] {
-  const keys = readFileSync(path, 'utf8').match(/(?<=^[\s-]*)AGE-SECRET-KEY-\S+/gm)
+  const keys = readTextFile(path).match(/(?<=^[\s-]*)AGE-SECRET-KEY-\S+/gm)
   if (keys !== null) return [...keys]
   const remedy = 'give the recovery file, or the file that age-keygen wrote'
   throw new Error(`${path} holds no AGE-SECRET-KEY line; ${remedy}`)

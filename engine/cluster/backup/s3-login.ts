@@ -6,6 +6,7 @@ import { systemClock } from '#base/clock'
 import { type AwsKeys, type AwsLogin, fetchAwsKeys } from '#engine/kernel/aws-keys'
 import type { S3Config } from '#engine/kernel/backup-config'
 import { type RenewingSecret, RenewingSecrets } from '#engine/kernel/renewing-secret'
+import { readDamagedText } from '#proto/text'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -54,7 +55,7 @@ async function readKeys(config: S3Config, env: Environment): Promise<AwsKeys> {
 
 export async function readSetting(name: keyof S3Config, path: string): Promise<string> {
   try {
-    return (await readFile(path, 'utf8')).trim()
+    return readDamagedText(await readFile(path)).trim()
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     const remedy = code === 'EACCES' ? '; let the user of this process read it' : ''

@@ -6,9 +6,9 @@
 //       warning.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import type { Clock, Timer } from '#base/clock'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
+import { readTextFile } from '#engine/kernel/text-file'
 
 /** The files are reloaded this often. */
 export const rereadMs = 10_000
@@ -155,7 +155,7 @@ function readMaterial(files: TlsConfig, owner: CertificateOwner): TlsMaterial {
 type FileField = 'certificateFile' | 'keyFile' | 'authorityFile' | 'authorityKeyFile'
 
 function readPem(files: TlsConfig, field: FileField): Buffer {
-  return withConfigError(field, files, () => readFileSync(files[field] ?? ''))
+  return withConfigError(field, files, () => Buffer.from(readTextFile(files[field] ?? '')))
 }
 
 /** Runs `read`, and turns any error into a ConfigError that names the setting and the file. */

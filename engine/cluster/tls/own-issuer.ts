@@ -3,7 +3,6 @@
 //       and again after a third of its lifetime.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import type { Clock } from '#base/clock'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
@@ -13,6 +12,7 @@ import {
   withConfigError,
   type TlsConfig,
 } from './node-certificate.ts'
+import { readTextFile } from '#engine/kernel/text-file'
 import { type Authority, dayMs, newKey, type NodeSubject, toPem, signNode } from './x509.ts'
 
 export const lifeMs: number = 90 * dayMs
@@ -69,10 +69,12 @@ async function issue(
  */
 export function readAuthority(files: AuthorityFiles): Authority & { readonly trusted: Buffer } {
   const { authorityFile, authorityKeyFile = '' } = files
-  const trusted = withConfigError('authorityFile', files, () => readFileSync(authorityFile))
+  const trusted = withConfigError('authorityFile', files, () =>
+    Buffer.from(readTextFile(authorityFile)),
+  )
   const all = withConfigError('authorityFile', files, () => parseCertificates(trusted.toString()))
   const key = withConfigError('authorityKeyFile', files, () =>
-    createPrivateKey(readFileSync(authorityKeyFile)),
+    createPrivateKey(readTextFile(authorityKeyFile)),
   )
   const own = all.find((certificate) => certificate.checkPrivateKey(key))
   if (own !== undefined) return { certificate: own.toString(), key, trusted }

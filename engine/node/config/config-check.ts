@@ -2,7 +2,7 @@
 // starting node would, and reports the effective settings. It opens no port and writes nothing, so
 // it can run while the node is running.
 
-import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { Document, isMap, isScalar, isSeq, type Node } from 'yaml'
 import { systemClock } from '#base/clock'
@@ -20,6 +20,7 @@ import {
 } from '#engine/kernel/config'
 import { allSettings } from '#engine/kernel/config-settings'
 import { resolveTracingSettings } from '#engine/kernel/tracing-config'
+import { readTextFile } from '#engine/kernel/text-file'
 import { listBackupFileWarnings, listRecipientWarnings } from '../backup/backup-warnings.ts'
 import { realEnvironment } from '../process/environment.ts'
 import { checkSecurity } from './port-security.ts'
@@ -76,7 +77,7 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
 function listChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
   const { access, secrets } = config
   const clock = systemClock
-  const readFile = (file: string): string => readFileSync(file, 'utf8')
+  const readFile = readTextFile
   return [
     ...startChecks.map((check) => () => check(config)),
     () => checkSecurity(config, { clock, warn }),

@@ -2,7 +2,6 @@
 // own and runs the same code.
 
 import { randomInt } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
@@ -37,6 +36,7 @@ import {
   recordFile,
   type StateStore,
 } from '#storage'
+import { readTextFile } from '#engine/kernel/text-file'
 import { memberFilePath } from './member-file.ts'
 import { readThreadCpuMs, watchEventLoop } from './thread-load.ts'
 import { measureMemory } from './memory-use.ts'
@@ -152,7 +152,7 @@ export const realEnvironment: NodeEnvironment = {
   memberFile: ({ path }) => memberFilePath(path),
   measure: (directory) => measureDisk(directory.path),
   connectPeers: (options) => new PeerTransport(options),
-  readKeyFile: (path) => readFileSync(path, 'utf8'),
+  readKeyFile: readTextFile,
   createExecutor: (config, clock, secrets, { connections: source, warn }) =>
     new AttemptRouter({
       webhooks: new WebhookThread({

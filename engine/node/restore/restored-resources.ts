@@ -1,7 +1,6 @@
 // Adjusts the metadata group's resources for a restored cluster, and finds the encryption keys that
 // its secrets need.
 
-import { readFileSync } from 'node:fs'
 import { readClusterPause, putClusterPause, refusesWrites } from '#engine/catalog/cluster-pause'
 import { buildRuleStateChanges, decodeRuleState } from '#engine/catalog/notification-records'
 import {
@@ -16,6 +15,7 @@ import type { NodeConfig } from '#engine/kernel/config'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec } from '#proto'
 import type { StateStore } from '#storage'
+import { readTextFile } from '#engine/kernel/text-file'
 import { openMetadataMachine } from './offline-raft-group.ts'
 import { adjustOperationsForRestore } from './restored-operations.ts'
 import { RestoreError, type RestorePoint } from './restore-point.ts'
@@ -57,11 +57,7 @@ export async function findMissingSecretKeys(
   store: StateStore,
 ): Promise<string[]> {
   // This keyring encrypts nothing, so it needs no random numbers.
-  const keyring = new Keyring(
-    secrets,
-    (path) => readFileSync(path, 'utf8'),
-    () => 0,
-  )
+  const keyring = new Keyring(secrets, readTextFile, () => 0)
   return findMissingKeyIds(keyring, (await openMetadataMachine(store)).resources)
 }
 
