@@ -143,7 +143,8 @@ function importUploadedFile(calendar: Calendar | null, clock: Clock) {
   if (calendar === null || calendar.ics === '') return { calendar, warnings: [] }
   const { ics, icsOnly: only, icsExcept: except, days, annualDays } = calendar
   try {
-    const file = parseIcalDays(ics, clock.wallMs(), { only, except })
+    const requiresEachMatch = filtersOnlyUpload(calendar)
+    const file = parseIcalDays(ics, clock.wallMs(), { only, except, requiresEachMatch })
     const given = new Set(days.map(({ date }) => date))
     const read = file.days.filter(({ date }) => !given.has(date))
     const added = read.map((day) => ({ ...day, fromIcsUrl: false }))

@@ -251,6 +251,8 @@ test('a calendar is made and replaced from a file', async () => {
   assert.partialDeepStrictEqual(past, warned('calendar.ics'))
   const read = await calendars.get({ namespace: '', calendarId: 'past' }, call)
   assert.partialDeepStrictEqual(read, warned('calendar.days'))
+  const misspelt = { calendar: { calendarId: 'misspelt', icsOnly: ['party', 'fedral'] }, ics }
+  await assert.rejects(calendars.create(wire(misspelt), call), /no event with "fedral".*ics_only/)
   const plain = { calendarId: 'plain', icsOnly: ['legal'] }
   await assert.rejects(calendars.create(wire({ calendar: plain }), call), /ics_only.*there is none/)
 })

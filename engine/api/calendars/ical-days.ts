@@ -30,6 +30,11 @@ export interface IcalOptions {
    * empty list allows every event.
    */
   readonly only?: readonly string[]
+  /**
+   * Whether a text of `only` that matches no event is refused, since a misspelt one would drop
+   * holidays. A download only warns, so that a feed which loses a category still gets its updates.
+   */
+  readonly requiresEachMatch?: boolean
   /** An event is left out if its name, description or categories contain one of these strings. */
   readonly except?: readonly string[]
   /**
@@ -150,7 +155,8 @@ const reinterpretations: typeof skipReasons = [
   ['have an EXRULE, without its exclusions', ({ hasExclusionRule }) => hasExclusionRule],
 ]
 
-function selectEvents(events: readonly IcalEvent[], { only = [], except = [] }: IcalOptions) {
+function selectEvents(events: readonly IcalEvent[], options: IcalOptions) {
+  const { only = [], except = [], requiresEachMatch = false } = options
   const matching = (texts: readonly string[]): IcalEvent[][] =>
     texts.map((one) => events.filter(({ text }) => text.includes(one.toLowerCase())))
   const [wanted, unwanted] = [matching(only), matching(except)]
@@ -162,6 +168,11 @@ function selectEvents(events: readonly IcalEvent[], { only = [], except = [] }: 
   const byReason = Map.groupBy(chosen, (event) => skipReasons.find(([, is]) => is(event))?.[0])
   const taken = (byReason.get(undefined) ?? []) as AllDay[]
   if (taken.length === 0) throw new IcalError(explainEmptySelection(events, chosen))
+  const unmatched = only.find((_, at) => wanted[at]?.length === 0)
+  if (requiresEachMatch && unmatched !== undefined) {
+    const remedy = `correct it in ics_only, or leave it out; the events are ${formatEventNames(events)}`
+    throw new IcalError(`has no event with "${unmatched}": ${remedy}`)
+  }
   const remarks: Remark[] = []
   const remark = (code: string, what: string, named: readonly IcalEvent[] = []): void => {
     if (named.length > 0) remarks.push({ code, message: `${what}: ${formatEventNames(named)}` })
