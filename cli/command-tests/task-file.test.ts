@@ -29,7 +29,7 @@ test('a row counts as created if its task came into being during this run', asyn
   assert.equal(stdout, '1 created, 3 existed, 0 refused\n', stderr)
 })
 
-test('each row with a blank time gets a warning, unless an option supplies the time', async () => {
+test('each row with a blank time is refused, unless an option supplies the time', async () => {
   const create = (name: string, text: string, ...more: string[]) => {
     writeFileSync(join(home, name), text)
     return run([
@@ -52,10 +52,10 @@ test('each row with a blank time gets a warning, unless an option supplies the t
     create('two.csv', 'id,day,hour\na,,\nb,,\nc,,\n', '--at-columns', 'day,hour'),
   ])
   assert.deepEqual(
-    runs.map(({ stderr }) => stderr.match(/\d+(?=: warning: .* is blank)/g)?.join()),
+    runs.map(({ stderr }) => stderr.match(/\d+(?=: .* is blank, so)/g)?.join()),
     ['3,4', undefined, '2', '2,3,4'],
   )
-  assert.equal(runs[0].stdout, '3 valid, 0 refused; 2 with a blank time (dry run)\n')
+  assert.equal(runs[0].stdout, '1 valid, 2 refused (dry run)\n')
 })
 
 test('an invalid byte far down stops a file, and the user learns which rows were sent', async () => {

@@ -5,6 +5,10 @@ import { Option } from 'commander'
 import { listFields, offeredFields } from '#proto/fields'
 import { UsageError } from '../process/failure.ts'
 import { parseCommaList, parseOptionalName } from '../input/values.ts'
+import { type Cells, isUnnamed } from './rows.ts'
+
+/** A mistake in the header or in the command's options. It ends the run, instead of one row. */
+export class WholeFileError extends UsageError {}
 
 export interface OptionColumn {
   readonly type: 'option'
@@ -131,10 +135,16 @@ const comparisons: readonly ((name: string) => string)[] = [
 export const suggestsDueTime = (name: string): boolean =>
   name.split(/[^\p{L}]+|(?<=\p{Ll})(?=\p{Lu})/u).some((word) => dueWord.test(word))
 
-const dueWord = /^(at|date|datetime|day|due|hour|time|timestamp|when)$/i
+const dueWord = /^(at|on|date|datetime|day|due|duedate|eta|hour|scheduled|time|timestamp|when)$/i
 
 export const dueTimeAdvice =
   'name the column of the due time "at", or join two with --at-columns DATE,TIME'
+
+/** Splits a name such as `label.team`. Both parts are empty if it has no prefix. */
+function splitPrefix(name: string): [prefix: string, entry: string] {
+  const [, prefix = '', entry = ''] = /^([^.:]+)[.:]\s*(.+)$/.exec(name) ?? []
+  return [prefix, entry]
+}
 
 export class Columns {
   /** The columns of the date and of the time of day, or none. */
@@ -146,6 +156,7 @@ export class Columns {
   private readonly others: 'payload' | 'ignore' | undefined
   private readonly known = new Map<string, Column>()
   private readonly announced = new Set<string>()
+  private hasCheckedTitle = false
   private readonly ownNames: readonly string[]
   private readonly onNew: (text: string) => void
 
@@ -191,6 +202,33 @@ export class Columns {
     return column
   }
 
+  /** Whether only --other-columns decides what becomes of this column of the current row. */
+  isUnused(name: string): boolean {
+    return !this.matched.has(name) && !this.isRead(name)
+  }
+
+  /**
+   * A spreadsheet saves a title such as `Renewals,,` as a header with unnamed columns. With
+   * --other-columns, every row below it would then be due at once. So the first row with a value in
+   * an unnamed column must fit the header better than it would fit a title.
+   */
+  refuseTitleAsHeader(cells: Cells): void {
+    if (this.hasCheckedTitle) return
+    const named = cells.filter(([name]) => !isUnnamed(name))
+    const unnamedCount = cells.length - named.length
+    if (unnamedCount === 0) return
+    this.hasCheckedTitle = true
+    const isUnknownHeader = named.every(([name]) => this.isUnused(name))
+    const isAlone = named.length === 1 && named[0] === cells[0]
+    const hasColumnName = cells.some(([, value]) => this.isRead(String(value)))
+    if (unnamedCount <= named.length && !(isUnknownHeader && (isAlone || hasColumnName))) return
+    throw new WholeFileError(
+      `the first line, with "${named[0]?.[0]}", looks like a title`,
+      'it leaves columns without a name, and the first line of CSV must name the columns',
+      'delete the lines above the header, or give each column a name',
+    )
+  }
+
   /** Finds the columns of --payload-columns in a row or a header. Throws if one is missing. */
   matchPayloadColumns(names: readonly string[]): void {
     if (this.named.length === 0 || JSON.stringify(names) === this.matchedNames) return
@@ -226,17 +264,28 @@ export class Columns {
     })
   }
 
-  private find(name: string): Column {
+  private isRead(name: string): boolean {
+    return this.findRead(name) !== undefined
+  }
+
+  /** Returns the meaning of a name that the command knows without --payload-columns. */
+  private findRead(name: string): Column | undefined {
     if (this.dueNames.some((one) => isSameName(one, name))) {
       return { type: 'own', option: '--at-columns' }
     }
     const found = byName.get(normalizeColumnName(name))
     if (found !== undefined) return found
-    const own = this.ownNames.find((one) => normalizeColumnName(one) === normalizeColumnName(name))
+    const own = this.ownNames.find((one) => isSameName(one, name))
     if (own !== undefined) return { type: 'own', option: `--${own}` }
-    const [, prefix = '', entry = ''] = /^([^.:]+)[.:]\s*(.+)$/.exec(name) ?? []
+    const [prefix, entry] = splitPrefix(name)
     const map = byName.get(normalizeColumnName(prefix))
-    if (map?.shape === 'map') return { ...map, entry }
+    return map?.shape === 'map' ? { ...map, entry } : undefined
+  }
+
+  private find(name: string): Column {
+    const read = this.findRead(name)
+    if (read !== undefined) return read
+    const [prefix] = splitPrefix(name)
     const isField =
       unreadFields.has(normalizeColumnName(name)) || groups.has(normalizeColumnName(prefix))
     if (isField) {
@@ -248,6 +297,13 @@ export class Columns {
     }
     if (this.others === 'ignore') return { type: 'ignored' }
     if (this.others === 'payload') return { type: 'payload', name, as: 'text' }
+    if (isUnnamed(name)) {
+      throw new WholeFileError(
+        `${name} has values`,
+        'the first line of CSV names the columns, and unknown columns are not ignored by default',
+        'give it a name, or add --other-columns payload, or ignore',
+      )
+    }
     throw new UsageError(
       `"${name}" is not an option or field of a task`,
       'the first line of CSV names the columns, and unknown columns are not ignored by default',

@@ -10,15 +10,9 @@ import { errorMessage, type Failure, explainFailure, UsageError } from '../proce
 import { reportFailure, type Session } from '../session/session.ts'
 import { eraseLine } from '../output/terminal.ts'
 import { assertTarget } from '../options/task-options.ts'
-import { type ColumnOptions, Columns } from './columns.ts'
-import {
-  DefaultError,
-  type Defaults,
-  parseRowDefaults,
-  type RowTask,
-  buildRowTask,
-} from './row-task.ts'
-import type { Notation, NotationOptions } from './notation.ts'
+import { type ColumnOptions, Columns, WholeFileError } from './columns.ts'
+import { type Defaults, parseRowDefaults, type RowTask, buildRowTask } from './row-task.ts'
+import type { NotationOptions } from './notation.ts'
 import { type Cells, readRows, type Row } from './rows.ts'
 import { type Outcome, Sender } from './send.ts'
 
@@ -71,22 +65,19 @@ export async function sendFile<Item>(
   const columns = new Columns(options, to.ownColumns, (text) => tally.note(text))
   const defaults = await parseRowDefaults({ ...options })
   let hasHeader = false
-  const onHeader = (names: readonly string[]): void => {
+  const onHeader = (names: readonly string[], isCommaSeparated: boolean): void => {
     hasHeader = true
+    defaults.notation.isCommaSeparated = isCommaSeparated
     to.checkHeader?.(names)
     checkHeader(names, columns, defaults)
   }
-  const read = async (cells: Cells, line: number): Promise<Item> => {
-    const task = await buildRowTask(cells, columns, defaults)
-    const item = to.itemOf(task, cells)
-    if (task.blankTimeColumn !== undefined) tally.warnOfBlankTime(line, task.blankTimeColumn)
-    return item
-  }
+  const read = async (cells: Cells): Promise<Item> =>
+    to.itemOf(await buildRowTask(cells, columns, defaults), cells)
   let failure: Failure | undefined
   let lastLine: number | undefined
   try {
     for await (const rows of readRows(streamBytes(file, session.signal, tally), onHeader)) {
-      await sendAll(await convertRows(rows, read, defaults.notation, tally), to, tally)
+      await sendAll(await convertRows(rows, read, tally), to, tally)
       lastLine = rows.at(-1)?.line ?? lastLine
     }
   } catch (error) {
@@ -147,20 +138,18 @@ type WithLineNumber<Item> = Item & { readonly line: number }
 
 async function convertRows<Item>(
   rows: readonly Row[],
-  read: (cells: Cells, line: number) => Promise<Item>,
-  notation: Notation,
+  read: (cells: Cells) => Promise<Item>,
   tally: Tally,
 ): Promise<WithLineNumber<Item>[]> {
   const tasks: WithLineNumber<Item>[] = []
   for (const row of rows) {
     try {
       if ('fault' in row) tally.refuse(row.line, row.fault)
-      else tasks.push({ ...(await read(row.cells, row.line)), line: row.line })
+      else tasks.push({ ...(await read(row.cells)), line: row.line })
     } catch (error) {
-      if (!(error instanceof UsageError) || error instanceof DefaultError) throw error
+      if (!(error instanceof UsageError) || error instanceof WholeFileError) throw error
       tally.refuse(row.line, `${error.message}; ${error.remedy}`)
     }
-    for (const text of notation.takeWarnings()) tally.note(`line ${row.line}: warning: ${text}`)
   }
   return tasks
 }
@@ -223,7 +212,6 @@ class Tally {
   readonly counts = { created: 0, existing: 0, refused: 0 }
   /** The fraction of the file that has been read. It is undefined for a pipe. */
   doneShare: number | undefined
-  private blankTimeCount = 0
   private readonly session: Session
 
   constructor(session: Session) {
@@ -240,12 +228,6 @@ class Tally {
     this.note(`line ${line}: ${fault}`)
   }
 
-  warnOfBlankTime(line: number, column: string): void {
-    this.blankTimeCount += 1
-    const remedy = 'fill it in, or give --at or --in for such rows'
-    this.note(`line ${line}: warning: ${column}: is blank, so the task is due at once; ${remedy}`)
-  }
-
   showProgress(): void {
     const share = this.doneShare === undefined ? '' : `${Math.floor(this.doneShare * 100)}%: `
     this.replaceLine(share + this.summary())
@@ -260,12 +242,7 @@ class Tally {
     if (existing > 0) for (const line of existedNote) this.note(line)
     if (failure === undefined || created + existing + refused > 0) {
       const counts = { createdCount: created, existingCount: existing, refusedCount: refused }
-      const { blankTimeCount } = this
-      const isPrinted = await out.printDocument({
-        ...counts,
-        ...(blankTimeCount > 0 && { blankTimeCount }),
-        dryRun: given.dryRun === true,
-      })
+      const isPrinted = await out.printDocument({ ...counts, dryRun: given.dryRun === true })
       if (!isPrinted) out.line(this.summary())
     }
     if (failure !== undefined) reportFailure(failure)
@@ -274,9 +251,8 @@ class Tally {
 
   private summary(): string {
     const { created, existing, refused } = this.counts
-    const blank = this.blankTimeCount > 0 ? `; ${this.blankTimeCount} with a blank time` : ''
-    if (this.session.given.dryRun) return `${created} valid, ${refused} refused${blank} (dry run)`
-    return `${created} created, ${existing} existed, ${refused} refused${blank}`
+    if (this.session.given.dryRun) return `${created} valid, ${refused} refused (dry run)`
+    return `${created} created, ${existing} existed, ${refused} refused`
   }
 
   private replaceLine(text: string): void {

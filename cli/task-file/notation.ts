@@ -1,8 +1,8 @@
 // Reads the dates and numbers in a file of tasks, whose notation depends on the country in which
 // the file was saved. A value with one meaning is read. For a value with two, the message names the
 // option that decides.
-//   TASKFILE-3. The meaning of a cell depends on the options, never on other rows. Otherwise
-//       sorting or splitting the file could change a task.
+//   TASKFILE-3. The meaning of a cell depends on the options and the header, never on other
+//       rows. Otherwise sorting or splitting the file could change a task.
 
 import {
   type DateOrder,
@@ -10,30 +10,65 @@ import {
   type DecimalMark,
   decimalMarks,
   quoteInput,
+  readMoment,
   spellOutNumber,
   spellOutTime,
 } from '#proto/read'
+import { resolveTimeZone } from '../input/times.ts'
 import { parseOptionalName } from '../input/values.ts'
 import { UsageError } from '../process/failure.ts'
 
 export interface NotationOptions {
   readonly dateOrder?: string
   readonly decimal?: string
+  readonly timeZone?: string
 }
 
-/** A spreadsheet shows a number of twelve digits or more in this form, and saves it that way. */
-const shortenedNumber = /^\d(?:[.,]\d+)?E\+(?:1[1-9]|[2-9]\d)$/
-const warningsMax = 100
+/**
+ * A spreadsheet shows a number of twelve digits or more in this form, and saves it that way. So do
+ * pandas and R, with a small "e".
+ */
+const shortenedNumber = /^\d(?:[.,]\d+)?E\+(?:1[1-9]|[2-9]\d)$/i
+
+/** Refuses a value that is read as text, if it is what remains of a long id. */
+export function refuseShortened(column: string, text: string): void {
+  if (!shortenedNumber.test(text)) return
+  throw new UsageError(
+    `${column}: ${text} looks like a long id that a spreadsheet has shortened`,
+    'different rows may have become equal',
+    'format the column as text and export it again, or add :number to it in --payload-columns',
+  )
+}
 
 export class Notation {
+  /** Where commas separate the columns, the point is the decimal mark, so `1.250` is a fraction. */
+  isCommaSeparated = false
   private readonly dateOrder: DateOrder | undefined
   private readonly decimal: DecimalMark | undefined
-  private readonly warned = new Set<string>()
-  private readonly warnings: string[] = []
+  private timeZone: string | undefined
 
-  constructor({ dateOrder, decimal }: NotationOptions) {
+  constructor({ dateOrder, decimal, timeZone }: NotationOptions) {
     this.dateOrder = parseOptionalName(dateOrder, '--date-order', dateOrders)
     this.decimal = parseOptionalName(decimal, '--decimal', decimalMarks)
+    this.timeZone = timeZone
+  }
+
+  /**
+   * Whether any reading of the text is a time in the future. Without --time-zone, a time without an
+   * offset is taken to be in this machine's zone.
+   */
+  mayBeFuture(text: string): boolean {
+    const timeZone = (this.timeZone ??= resolveTimeZone(undefined))
+    const spelled = spellOutTime(text, this.dateOrder)
+    const isUnclear = spelled?.ok === false && this.dateOrder === undefined
+    const readings = isUnclear ? dateOrders.map((order) => spellOutTime(text, order)) : [spelled]
+    return readings.some((reading) => {
+      const written = reading?.ok ? reading.value : text
+      const zoned = readMoment(written, { timeZone })
+      // A change of the clocks may skip or repeat the time in that zone.
+      const read = zoned.ok ? zoned : readMoment(written, { timeZone: 'UTC' })
+      return read.ok && 'atMs' in read.value && read.value.atMs > Date.now()
+    })
   }
 
   /** Returns a date as RFC 3339 writes it. Any other text, such as `in 5m`, is left as it is. */
@@ -50,31 +85,8 @@ export class Notation {
     if (this.decimal !== undefined) return spellOutNumber(text, this.decimal)
     const [point, comma] = decimalMarks.map((mark) => spellOutNumber(text, mark))
     if (point === undefined || comma === undefined || point === comma) return point ?? comma
+    if (this.isCommaSeparated && !text.includes(',')) return point
     const wrong = `${column}: ${quoteInput(text)} may be ${point} or ${comma}`
-    const remedy = 'say which it is with --decimal point or --decimal comma'
-    // Programs write 1.250 for a fraction, so that is how it is read.
-    if (text.includes(',')) throw new UsageError(wrong, '', remedy)
-    this.warnOnce(`mark ${column}`, `${wrong}, and is read as ${point}; ${remedy}`)
-    return point
-  }
-
-  warnIfShortened(column: string, value: unknown): void {
-    if (typeof value !== 'string' || !shortenedNumber.test(value)) return
-    this.warnOnce(
-      `shortened ${column}`,
-      `${column}: ${value} looks like a long id that a spreadsheet has shortened, so different ` +
-        'rows may have become equal; format the column as text, and export it again',
-    )
-  }
-
-  /** Returns the warnings since the last call. A column gets each kind of warning once. */
-  takeWarnings(): string[] {
-    return this.warnings.splice(0)
-  }
-
-  warnOnce(key: string, text: string): void {
-    if (this.warned.has(key) || this.warned.size >= warningsMax) return
-    this.warned.add(key)
-    this.warnings.push(text)
+    throw new UsageError(wrong, '', 'say which it is with --decimal point or --decimal comma')
   }
 }

@@ -7,15 +7,15 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 import { assertTarget, parseTaskOptions } from '../options/task-options.ts'
 import {
   type Columns,
-  dueTimeAdvice,
   type OptionColumn,
   optionColumns,
-  suggestsDueTime,
   type ValueType,
+  WholeFileError,
 } from './columns.ts'
-import { Notation } from './notation.ts'
+import { Notation, refuseShortened } from './notation.ts'
 import { hashAsWritten, hashByMeaning, sha256, type Values } from './request-ids.ts'
 import { type Cells, parseExactJson, isObject } from './rows.ts'
+import { refuseUnreadTime } from './unread-time.ts'
 
 export interface Defaults {
   readonly values: Readonly<Values>
@@ -32,12 +32,7 @@ export interface RowTask {
   readonly task: Task
   readonly requestId: string
   readonly roughBytes: number
-  /** The column whose blank cell makes the task due at once, if there is one. */
-  readonly blankTimeColumn?: string | undefined
 }
-
-/** An error in a command-line option. It ends the run, because every row would be refused. */
-export class DefaultError extends UsageError {}
 
 export async function parseRowDefaults(
   options: Readonly<Record<string, unknown>>,
@@ -57,12 +52,7 @@ export async function parseRowDefaults(
 }
 
 const dueTimeKeys = ['at', 'in']
-
-/**
- * Sets of mutually exclusive options. If a row has one option of a set, the command line's values
- * for that whole set are ignored.
- */
-const alternatives = [dueTimeKeys, ['url', 'message', 'worker']]
+const targetKeys = ['url', 'message', 'worker']
 
 /**
  * Builds a row's task and request id. For a bad cell it throws a UsageError that names the column.
@@ -75,12 +65,16 @@ export async function buildRowTask(
   const { notation } = base
   const read: ParsedRow = { values: {}, columnOf: new Map(), payload: new Map(), notation }
   columns.matchPayloadColumns(cells.map(([name]) => name))
+  columns.refuseTitleAsHeader(cells)
   readCells(cells, columns, read)
   joinDueColumns(cells, columns, read)
+  refuseOtherTarget(base.values, read)
   const { data, ...written } = mergeOptions(base.values, read.values)
   const values = { ...written }
-  const isDueAtOnce = (values['at'] ?? values['in']) === undefined
-  if (isDueAtOnce) warnOfUnreadTime(cells, columns, notation)
+  if ((values['at'] ?? values['in']) === undefined) {
+    refuseBlankTime(read)
+    refuseUnreadTime(cells, columns, notation)
+  }
   if (data !== undefined && read.payload.size > 0) {
     const what = `it has "${read.columnOf.get('--data')}" and columns for the payload`
     throw new UsageError(what, 'a task has one payload', 'drop one of them')
@@ -111,15 +105,38 @@ export async function buildRowTask(
     ? hashAsWritten({ salt, values: written, payload })
     : hashByMeaning({ salt, values, payload })
   const roughBytes = Buffer.byteLength(JSON.stringify(values)) + (task.payload?.length ?? 0)
-  const blankTimeColumn = isDueAtOnce ? read.blankTimeColumn : undefined
-  return { task, requestId, roughBytes, blankTimeColumn }
+  return { task, requestId, roughBytes }
+}
+
+function refuseBlankTime({ blankTimeColumn }: ParsedRow): void {
+  if (blankTimeColumn === undefined) return
+  throw new UsageError(
+    `${blankTimeColumn}: is blank, so the task would run at once`,
+    '',
+    'fill it in, or give the time of such rows with --at or --in, as in --at now',
+  )
+}
+
+/**
+ * A sheet's column `url` is often data. It must not turn the tasks of a worker into webhooks. The
+ * run ends, since the remedy changes the payload of the other rows, which would then be new tasks.
+ */
+function refuseOtherTarget(base: Readonly<Values>, { values, columnOf }: ParsedRow): void {
+  const given = targetKeys.find((key) => base[key] !== undefined)
+  const other = given && targetKeys.find((key) => key in values && base[key] === undefined)
+  if (other === undefined) return
+  const column = columnOf.get(`--${other}`)
+  throw new WholeFileError(
+    `the column "${column}" and --${given} are two targets`,
+    'a column does not change the kind of target that the command names',
+    `if the column is data, list it in --payload-columns or delete it; otherwise drop --${given}`,
+  )
 }
 
 function mergeOptions(base: Readonly<Values>, own: Readonly<Values>): Values {
   const values = { ...base }
-  for (const keys of alternatives) {
-    if (keys.some((key) => key in own)) for (const key of keys) values[key] = undefined
-  }
+  // A row's `in` also replaces the command's --at, and the reverse.
+  if (dueTimeKeys.some((key) => key in own)) for (const key of dueTimeKeys) values[key] = undefined
   Object.assign(values, own)
   for (const { key, shape } of optionColumns) {
     const [before, pairs] = [base[key], own[key]]
@@ -134,13 +151,13 @@ function mergeOptions(base: Readonly<Values>, own: Readonly<Values>): Values {
 
 /**
  * Rewrites an error that begins with an option's name to name the column instead. If the value came
- * from the command line, it returns a DefaultError.
+ * from the command line, it returns a WholeFileError.
  */
 function attributeToColumn(error: UsageError, columnOf: ReadonlyMap<string, string>): UsageError {
   const [, option] = /^(--[\w-]+):/.exec(error.message) ?? []
   if (option === undefined) return error
   const column = columnOf.get(option)
-  if (column === undefined) return new DefaultError(error.message, error.why, error.remedy)
+  if (column === undefined) return new WholeFileError(error.message, error.why, error.remedy)
   return new UsageError(column + error.message.slice(option.length), error.why, error.remedy)
 }
 
@@ -175,7 +192,6 @@ const formatPayload = ({ payload }: ParsedRow): string =>
 function readCells(cells: Cells, columns: Columns, read: ParsedRow): void {
   for (const [name, value] of cells) {
     const column = columns.resolveColumn(name, isObject(value))
-    if (column.type !== 'ignored') read.notation.warnIfShortened(name, value)
     if (column.type === 'group') {
       const members = Object.entries(value as object)
       readCells(
@@ -217,17 +233,6 @@ function joinDueColumns(cells: Cells, columns: Columns, read: ParsedRow): void {
   values['at'] = texts.join(' ')
 }
 
-/** Warns if a row without a due time has a cell that was probably meant to be one. */
-function warnOfUnreadTime(cells: Cells, columns: Columns, notation: Notation): void {
-  for (const [name, value] of cells) {
-    if (typeof value !== 'string' || !/\d[-/.:]\w/.test(value) || !suggestsDueTime(name)) continue
-    const { type } = columns.resolveColumn(name, false)
-    if (type !== 'payload' && type !== 'ignored') continue
-    const what = `${name}: is not read as the due time, so the task is due at once`
-    notation.warnOnce('due time', `${what}; ${dueTimeAdvice}`)
-  }
-}
-
 export const isBlank = (value: unknown): boolean =>
   value === null || (typeof value === 'string' && value.trim() === '')
 
@@ -248,13 +253,19 @@ function readOption(
       ...parseListCell(name, column, value),
     ]
   } else if (before !== undefined) throw duplicateColumnError(before, name)
-  else if (key === 'data') values[key] = typeof value === 'string' ? value : JSON.stringify(value)
+  else if (key === 'data') values[key] = formatDataCell(name, value)
   else if (shape === 'flag') values[key] = parseBooleanCell(name, value) || undefined
   else if (column.isNumber && typeof value === 'string') {
     // A number that needs no rewriting stays as it is written, since its text is hashed.
     const number = notation.readNumber(name, value) ?? value.trim()
     values[key] = Number(number) === Number(value) ? value.trim() : number
   } else values[key] = key === 'worker' && value === true ? true : parseTextCell(name, value)
+}
+
+function formatDataCell(name: string, value: unknown): string {
+  if (typeof value !== 'string') return JSON.stringify(value)
+  refuseShortened(name, value)
+  return value
 }
 
 function parseListCell(
@@ -272,9 +283,13 @@ function parseListCell(
 }
 
 export function parseTextCell(name: string, value: unknown): string {
-  if (JSON.isRawJSON(value)) return value.rawJSON
-  if (typeof value === 'string' || typeof value === 'boolean') return String(value).trim()
-  throw invalidCellError(name, value, 'a text', 'write it as the value of its option, in quotes')
+  const written = JSON.isRawJSON(value) ? value.rawJSON : value
+  if (typeof written !== 'string' && typeof written !== 'boolean') {
+    throw invalidCellError(name, value, 'a text', 'write it as the value of its option, in quotes')
+  }
+  const text = String(written).trim()
+  refuseShortened(name, text)
+  return text
 }
 
 export function parseBooleanCell(name: string, value: unknown): boolean {
@@ -288,7 +303,11 @@ export function parseBooleanCell(name: string, value: unknown): boolean {
  * written. JSON values other than strings are returned unchanged.
  */
 function convertCell(name: string, value: unknown, as: ValueType, notation: Notation): unknown {
-  if (typeof value !== 'string' || as === 'text') return value
+  if (typeof value !== 'string') return value
+  if (as === 'text') {
+    refuseShortened(name, value)
+    return value
+  }
   if (isBlank(value)) return null
   if (as === 'boolean') return parseBooleanCell(name, value)
   if (as === 'number') {

@@ -79,6 +79,14 @@ test('JSON Lines keep the digits of their numbers', async () => {
   )
 })
 
+test('JSON Lines may have comments, and the first column of CSV may be "#"', async () => {
+  for (const chunkBytes of [1, 65_536]) {
+    const commented = '# Renewals, January\n\n// {"a":0}\n{"a":1}\n# end'
+    assert.deepEqual(await read(commented, chunkBytes), ['4 {"a":1}'])
+    assert.deepEqual(await read('#,a\n1,{b}\n', chunkBytes), ['2 {"#":"1","a":"{b}"}'])
+  }
+})
+
 test('other formats and endless rows are refused by name', async () => {
   assert.deepEqual(await read('[\n {"id": 1}\n]'), ['stop the file is not JSON Lines'])
   assert.deepEqual(await read('PK\u0003\u0004…'), ['stop the file is not text'])
@@ -112,11 +120,16 @@ test('invalid bytes stop a file, and no row with changed text is yielded', async
   assert.deepEqual(await read(Buffer.from('\uFEFFa\n😀', 'utf16le').subarray(0, -2)), [stop])
 })
 
-async function convert(row: Record<string, string>, options: object = {}) {
+async function convert(
+  row: Record<string, unknown>,
+  options: object = {},
+  isCommaSeparated = false,
+) {
   const base = await parseRowDefaults({ worker: 'a', ...options })
+  base.notation.isCommaSeparated = isCommaSeparated
   const columns = new Columns({ otherColumns: 'payload', ...options }, [], () => {})
   const built = await buildRowTask(Object.entries(row), columns, base)
-  return { ...built, payload: String(built.task.payload), warnings: base.notation.takeWarnings() }
+  return { ...built, payload: String(built.task.payload) }
 }
 
 test('TASKFILE-1: saving a row again in a spreadsheet keeps its request id', async () => {
@@ -146,9 +159,9 @@ test('TASKFILE-3: a value with two meanings names the option that decides', asyn
   await assert.rejects(total('1,250'), { remedy: /--decimal/ })
   assert.equal((await total('1.250', { decimal: 'comma' })).payload, '{"total":1250}')
   await assert.rejects(total('19.90', { decimal: 'comma' }), /not a number/)
-  const { payload, warnings } = await total('1.250')
-  assert.equal(payload, '{"total":1.250}')
-  assert.match(warnings.join(), /1.250 or 1250.*--decimal/)
+  await assert.rejects(total('1.250'), { message: /1.250 or 1250/, remedy: /--decimal/ })
+  const inCommas = await convert({ total: '1.250' }, { payloadColumns: 'total:number' }, true)
+  assert.equal(inCommas.payload, '{"total":1.250}')
   const { task } = await convert({ 'backoff-multiplier': '1,5' })
   assert.equal(task.retryPolicy?.backoffMultiplier, 1.5)
 
@@ -168,9 +181,71 @@ test('columns that differ only in a sign are different columns', async () => {
   await assert.rejects(convert(row, { payloadColumns: 'net' }), /"Net \$" and "Net €"/)
 })
 
-test('an id that a spreadsheet has shortened gets a warning', async () => {
-  assert.match((await convert({ customer: '1.23457E+17' })).warnings.join(), /^customer: .*short/)
-  assert.deepEqual((await convert({ customer: '123456789012345678' })).warnings, [])
+test('an id that a spreadsheet has shortened is refused where it is read as text', async () => {
+  for (const name of ['customer', 'id', 'label.customer', 'ordering-key', 'data']) {
+    await assert.rejects(convert({ [name]: '1.23457E+17' }), /1.23457E\+17 looks like a long id/)
+  }
+  await assert.rejects(convert({ id: JSON.rawJSON('1.2345678901234568e+17') }), /long id/)
+  const asNumber = await convert({ mass: '1.23457E+17' }, { payloadColumns: 'mass:number' })
+  assert.equal(asNumber.payload, '{"mass":1.23457E+17}')
+  await convert({ customer: '1.23457E+17' }, { otherColumns: 'ignore' })
+  assert.equal((await convert({ n: '123456789012345678' })).payload, '{"n":"123456789012345678"}')
+})
+
+test('a future time in an unused column does not run at once', async () => {
+  const today = new Date().toISOString().slice(0, 10)
+  const future = [
+    { due_date: '2069-01-31' },
+    { sendAt: '01/02/2069' },
+    { timestamp: JSON.rawJSON('4000000000') },
+    { day: today, time: '23:59:59.999' },
+  ]
+  for (const row of future) {
+    for (const otherColumns of ['payload', 'ignore']) {
+      const options = { otherColumns, timeZone: 'Etc/GMT+12' }
+      await assert.rejects(convert(row, options), { remedy: /"at".*--at now/ })
+      await convert(row, { ...options, at: 'now' })
+    }
+    await convert(row, { payloadColumns: Object.keys(row).join() })
+  }
+  await convert({ created_at: '2020-01-31 09:00', cooking_time: '5m', expires: '2069-01-31' })
+})
+
+test('a column changes the target, but not its kind', async () => {
+  const url = 'https://example.com/a'
+  await assert.rejects(convert({ url }), /"url" and --worker are two targets/)
+  await assert.rejects(convert({ handler: 'b' }, { worker: undefined, url }), /two targets/)
+  assert.deepEqual((await convert({ url: '', worker: 'b' })).task.target, {
+    worker: { handler: 'b' },
+  })
+  assert.equal((await convert({ url }, { payloadColumns: 'url' })).payload, `{"url":"${url}"}`)
+})
+
+test('an unnamed column is like any unknown one, and a title is no header', async () => {
+  const payloadsOf = async (text: string, options: object = {}): Promise<string[]> => {
+    const base = await parseRowDefaults({ worker: 'a' })
+    const columns = new Columns({ otherColumns: 'payload', ...options }, [], () => {})
+    const payloads: string[] = []
+    for await (const rows of readRows(Readable.from([Buffer.from(text)]), () => {})) {
+      for (const row of rows) {
+        assert.ok('cells' in row)
+        payloads.push(String((await buildRowTask(row.cells, columns, base)).task.payload))
+      }
+    }
+    return payloads
+  }
+  assert.deepEqual(await payloadsOf(',n\n0,a\n'), ['{"unnamed column 1":"0","n":"a"}'])
+  assert.deepEqual(await payloadsOf('n,m,\na,b,\nc,d,e\n'), [
+    '{"n":"a","m":"b"}',
+    '{"n":"c","m":"d","unnamed column 3":"e"}',
+  ])
+  const strict = { otherColumns: undefined, payloadColumns: 'n' }
+  assert.deepEqual(await payloadsOf('n,\na,\n', strict), ['{"n":"a"}'])
+  await assert.rejects(payloadsOf(',n\n0,a\n', strict), /unnamed column 1 has values/)
+  for (const title of ['Renewals,,', 'Data,,', ',Renewals,', 'Renewals,2027,', 'A,,\nB,,']) {
+    await assert.rejects(payloadsOf(`${title}\nn,at,m\na,2069-01-31T09:00Z,b\n`), /a title/)
+  }
+  await assert.rejects(payloadsOf('Renewals,\nn,m\na,b\n'), /a title/)
 })
 
 test('a date and a time in two columns are one due time, and are never dropped in silence', async () => {
@@ -179,7 +254,7 @@ test('a date and a time in two columns are one due time, and are never dropped i
   const zoned = { ...row, Time: '21:30Z' }
   const joined = await convert(zoned, options)
   const whole = await convert({ at: '2035-01-31T21:30Z' })
-  assert.deepEqual([joined.task, joined.warnings], [whole.task, []])
+  assert.deepEqual(joined.task, whole.task)
   const kept = await convert(zoned, { ...options, payloadColumns: 'Time' })
   assert.deepEqual(
     [kept.task.scheduleTime, kept.payload],
@@ -189,6 +264,4 @@ test('a date and a time in two columns are one due time, and are never dropped i
   await assert.rejects(convert({ Time: '9:30' }, options), /no column "due_date"/)
   await assert.rejects(convert({ ...row, at: 'now' }, options), /the same field/)
   await assert.rejects(convert(row, { otherColumns: undefined }), { remedy: /--at-columns/ })
-  assert.match((await convert(row)).warnings.join(), /due at once/)
-  assert.deepEqual((await convert(row, { in: '1h' })).warnings, [])
 })

@@ -20,7 +20,17 @@ export type Row =
 const rowCharsMax = 2_000_000
 
 type Texts = AsyncIterable<string>
-type OnHeader = (columns: readonly string[]) => void
+
+/** `columns` has the names that the header gives. */
+type OnHeader = (columns: readonly string[], isCommaSeparated: boolean) => void
+
+/** A CSV column without a name is called by its position. Only its filled cells are in the rows. */
+const nameByPosition = (at: number): string => `unnamed column ${at + 1}`
+
+export const isUnnamed = (name: string): boolean => /^unnamed column \d+$/.test(name)
+
+/** The lines that may precede the first object of JSON Lines: comments, and a Markdown fence. */
+const preamble = /^(?:\s*(?:#|\/[/*]|```)[^\r\n]*)+/
 
 /**
  * Yields the rows in one batch per input chunk. If the rest of the file cannot be parsed, it yields
@@ -35,8 +45,9 @@ export async function* readRows(
   const rest = streamText(bytes)
   let head = ''
   // Read enough to detect the format: a "{", or a whole CSV header, which may follow Excel's "sep="
-  // line.
-  while (!/^\s*(\{|"?sep=.*[\r\n]+.+[\r\n]|(?!"?sep=)\S.*[\r\n])/i.test(head)) {
+  // line. A line such as "#,id,at" is a header, unless an object follows it.
+  const start = (): string => head.replace(preamble, '')
+  while (!/^\s*(\{|"?sep=.*[\r\n]+.+[\r\n]|(?!"?sep=)\S.*[\r\n])/i.test(start())) {
     const next = await rest.next()
     if (next.done) break
     head += next.value
@@ -50,11 +61,11 @@ export async function* readRows(
     const why = 'it may be a workbook, an archive, or UTF-16 without a byte-order mark'
     throw new UsageError('the file is not text', why, 'save it as "CSV UTF-8"')
   }
-  if (/^\s*(\[\s*([{\]]|$)|\{\s*[\r\n])/.test(head)) {
-    const remedy = `convert it: jq -c '${head.trimStart().startsWith('[') ? '.[]' : '.'}' FILE`
+  if (/^\s*(\[\s*([{\]]|$)|\{\s*[\r\n])/.test(start())) {
+    const remedy = `convert it: jq -c '${start().trimStart().startsWith('[') ? '.[]' : '.'}' FILE`
     throw new UsageError('the file is not JSON Lines', 'each line must be one whole object', remedy)
   }
-  yield* /^\s*\{/.test(head)
+  yield* /^\s*\{/.test(start())
     ? readJsonRows(texts)
     : readCsvRows(texts, detectDelimiter(head), onHeader)
 }
@@ -91,7 +102,7 @@ export const isObject = (value: unknown): value is Readonly<Record<string, unkno
   typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
 
 function parseJsonRow(text: string, line: number): Row[] {
-  if (text.trim() === '') return []
+  if (/^\s*($|#|\/\/)/.test(text)) return []
   const remedy = 'write one object on each line, with names and texts in "double quotes"'
   try {
     const value = parseExactJson(text.trim())
@@ -125,24 +136,27 @@ async function* readCsvRows(
       if (columns !== undefined) return [buildCsvRow(line, columns, values)]
       if (separatorLine.test(values.join(delimiter))) return []
       columns = values.map((name) => name.trim())
-      onHeader(columns.filter((name) => name !== ''))
+      onHeader(columns.filter(Boolean), delimiter === ',' && columns.length > 1)
       return []
     })
   }
 }
 
 function buildCsvRow(line: number, columns: readonly string[], values: readonly string[]): Row {
-  const hasStray = values.some((value, at) => value !== '' && !columns[at])
-  const lacksSome = columns.slice(values.length).some((name) => name !== '')
+  const hasStray = values.slice(columns.length).some(Boolean)
+  const lacksSome = columns.slice(values.length).some(Boolean)
   if (!hasStray && !lacksSome) {
-    return {
-      line,
-      cells: columns.flatMap((name, at) => (name ? [[name, values[at]] as const] : [])),
-    }
+    const cells = columns.flatMap((name, at) =>
+      name || values[at] ? [[name || nameByPosition(at), values[at]] as const] : [],
+    )
+    return { line, cells }
   }
-  const named = columns.filter(Boolean).length
-  const counts = `it has ${values.length} values for ${named} named columns`
-  return { line, fault: `${counts}; give one for each, and quote those that hold the separator` }
+  const counts = `it has ${values.length} values for ${columns.length} columns`
+  const remedy =
+    columns.length === 1
+      ? 'delete any title above the header, and quote values that hold the separator'
+      : 'give one for each, and quote those that hold the separator'
+  return { line, fault: `${counts}; ${remedy}` }
 }
 
 interface CsvRecord {
