@@ -81,7 +81,7 @@ export interface FieldRow extends Group {
   readonly isRequired?: boolean
   /** The bounds of an integer. By default it may be 0 or more. */
   readonly range?: { readonly min: number; readonly max?: number }
-  /** Marks a limit for which 0 means unlimited. schedctl says so, as users may expect a stop. */
+  /** Marks a limit whose 0 the API reads as unset. schedctl refuses 0, as users may expect a stop. */
   readonly isLimit?: true
   /**
    * For a list: the option by which an update of schedctl adds entries, without dashes. The

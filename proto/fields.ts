@@ -123,7 +123,7 @@ export const fieldRows: FieldTable = {
     },
     maxConcurrentRuns: {
       flag: '--max-concurrent <count>', help: 'concurrent runs allowed before --overlap applies',
-      label: 'Concurrent runs allowed', hint: '1', section: 'timing',
+      isLimit: true, label: 'Concurrent runs allowed', hint: '1', section: 'timing',
     },
     bufferLimit: {
       flag: '--buffer <count>', help: 'maximum occurrences that buffer-all keeps waiting',
@@ -142,7 +142,7 @@ export const fieldRows: FieldTable = {
     },
     maxRuns: {
       flag: '--max-runs <count>', help: 'end after this many runs, not counting manual ones',
-      label: 'End after this many runs', hint: 'never', section: 'about',
+      isLimit: true, label: 'End after this many runs', hint: 'never', section: 'about',
     },
     pausePolicy: { section: 'retries' },
     completion: { whole: { example: '7d' }, section: 'about' },
@@ -209,7 +209,7 @@ export const fieldRows: FieldTable = {
   ...secretRows,
   RetryPolicy: {
     maxAttempts: {
-      flag: '--max-attempts <count>', range: { min: -1 },
+      flag: '--max-attempts <count>', range: { min: -1 }, isLimit: true,
       help: 'maximum attempts, including the first; -1: limited by --max-age only',
       label: 'Attempts at most', hint: 'no limit',
     },
@@ -446,7 +446,7 @@ export const fieldRows: FieldTable = {
     },
     maxCatchupRuns: {
       flag: '--catchup-max <count>', help: 'with --catchup all: run only this many, the newest',
-      label: 'Catch up at most', hint: '10000',
+      isLimit: true, label: 'Catch up at most', hint: '10000',
     },
     misfireGrace: {
       flag: '--catchup-grace <duration>', help: 'delay after which an occurrence counts as missed',

@@ -7,7 +7,7 @@ import { flags } from '../options/request-options.ts'
 import { text } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
 import type { MessageKind } from '../output/output.ts'
-import { parseOptionalNumber } from '../input/values.ts'
+import { parseOperationRate } from '../options/limits.ts'
 import { listOffline, verifyOffline } from './backup-offline.ts'
 import { registerRestore } from './backup-restore.ts'
 import { undeleteCommands } from './backup-undelete.ts'
@@ -51,7 +51,7 @@ export const backupCommands = [
     examples: ['backup create --wait', 'backup create -d /mnt/backups/schedd --wait'],
     async run(session, options) {
       const { location = '' } = options
-      const maxBytesPerSecond = String(parseOptionalNumber(options.rate, '--rate') ?? 0)
+      const maxBytesPerSecond = String(parseOperationRate(options.rate))
       const response = await session.write('CreateBackup', { location, maxBytesPerSecond })
       const { backup } = response
       if (backup) session.out.note(`backup/${backup.backupId} at ${backup.location}`)

@@ -41,7 +41,10 @@ export const undoCommand = command({
       const why = 'only the archive has the deleted records'
       throw new UsageError('--no-archive cannot undo a delete', why, 'leave it out')
     }
-    if (options.rate !== undefined) session.out.note('warning: --rate applies only to a cancel')
+    if (options.rate !== undefined) {
+      const why = 'deleted records come back all at once'
+      throw new UsageError('--rate cannot pace the undo of a delete', why, 'leave it out')
+    }
     const isOfSchedules = operation.kind === 'OPERATION_KIND_DELETE_SCHEDULES'
     await reportUndelete(
       session,

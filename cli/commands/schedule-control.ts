@@ -3,6 +3,7 @@
 import type { OverlapPolicy } from '#proto'
 import { fieldAt } from '#proto/fields'
 import { announce, parseBulkOptions, bulkOptions } from '../options/bulk.ts'
+import { parseCountLimit, parseOperationRate } from '../options/limits.ts'
 import { adoptScheduleZone } from '../options/schedule-zone.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
@@ -20,7 +21,6 @@ import {
   parseOptionalInteger,
   kebabCase,
   parseOptionalName,
-  parseOptionalNumber,
   withoutUndefined,
 } from '../input/values.ts'
 import { describeNextRun } from './schedule.ts'
@@ -189,8 +189,8 @@ export const scheduleControlCommands = [
         startTime: parseOptionalTimestamp(from, '--from'),
         endTime: parseOptionalTimestamp(until, '--until'),
         ...(await parseRunFields(options)),
-        maxPerSecond: parseOptionalNumber(options.rate, '--rate') ?? 0,
-        maxAffected: parseOptionalInteger(options.max, '--max') ?? 0,
+        maxPerSecond: parseOperationRate(options.rate),
+        maxAffected: parseCountLimit(options.max, '--max'),
         dryRun: options.dryRun === true,
         newestFirst: options.newestFirst === true,
         force: options.force === true,

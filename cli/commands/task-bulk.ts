@@ -48,7 +48,6 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, done, out, namespace } = session
       if (isByFilter(ids, options, selection)) {
-        warnOfEtag(session, options)
         const filter = await parseTaskFilter(options)
         const count = () => countCancellable(session, filter)
         await announce(session, { verb: 'cancels', noun: 'task' }, count)
@@ -80,7 +79,6 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, done, namespace } = session
       if (isByFilter(ids, options, selection)) {
-        warnOfEtag(session, options)
         const request = await prepareBulk(session, options, 'runs', waitingStates)
         return await followOperation(session, await call('BulkRunTasks', request), options)
       }
@@ -108,7 +106,6 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, out, namespace } = session
       if (isByFilter(ids, options, selection)) {
-        warnOfEtag(session, options)
         // Scripts that pass --force have never lost unfinished tasks by it, and must not start to.
         if (options.force) {
           out.note(
@@ -189,14 +186,11 @@ export const taskBulkCommands = [
 ]
 
 async function rerunByIds(
-  { call, write, done, out, namespace }: Session,
+  { call, write, done, namespace }: Session,
   options: Options<typeof bulkOptions & typeof policyOptions & typeof repairOptions>,
   ids: readonly string[],
 ): Promise<void> {
   const validateOnly = options.dryRun === true
-  if ((options.max ?? options.rate) !== undefined) {
-    out.note('warning: --max and --rate apply only to filters')
-  }
   const force = options.force === true
   const request = { namespace, validateOnly, force, ...parsePolicyChange(options) }
   // An id that is given twice must not get two copies.
@@ -214,10 +208,6 @@ async function rerunByIds(
       `task/${taskId} ${validateOnly ? `would be ${outcome} (dry run)` : outcome}`,
     )
   }
-}
-
-function warnOfEtag({ out }: Session, { etag }: { readonly etag?: string }): void {
-  if (etag !== undefined) out.note('warning: --etag applies only to ids, and is not checked')
 }
 
 /** Prints the number of matches and returns the request. */

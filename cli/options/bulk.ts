@@ -11,7 +11,7 @@ import type { Options } from '../session/command.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import { flags } from './request-options.ts'
 import { Session } from '../session/session.ts'
-import { parseOptionalInteger, parseOptionalNumber } from '../input/values.ts'
+import { parseCountLimit, parseOperationRate } from './limits.ts'
 import { cancellableStates, liveStates } from './task-filter.ts'
 
 export const bulkLimitOptions = {
@@ -27,14 +27,17 @@ export const bulkOptions = { ...bulkLimitOptions, ...flags.reason }
 export function parseBulkOptions(options: Options<typeof bulkOptions>) {
   return {
     dryRun: options.dryRun === true,
-    maxAffected: parseOptionalInteger(options.max, '--max') ?? 0,
-    maxPerSecond: parseOptionalNumber(options.rate, '--rate') ?? 0,
+    maxAffected: parseCountLimit(options.max, '--max'),
+    maxPerSecond: parseOperationRate(options.rate),
     reason: options.reason ?? '',
     requestId: options.requestId ?? randomUUID(),
   }
 }
 
-/** Whether `options` has one of `filters`. Throws unless either ids or a filter were given. */
+/**
+ * Whether `options` has one of `filters`. Throws unless either ids or a filter were given, and if an
+ * option would have no effect with that kind of selection.
+ */
 export function isByFilter(
   ids: readonly string[],
   options: object,
@@ -52,12 +55,30 @@ export function isByFilter(
       `give ids or a filter such as --queue mail; --all means every ${noun}${settled}`,
     )
   }
-  if (ids.length === 0 || given.length === 0) return ids.length === 0
+  if (ids.length === 0 || given.length === 0) {
+    refuseUnusedOptions(options, ids.length === 0 ? 'filter' : 'ids')
+    // Refuse a wrong limit before the command announces what it will change.
+    parseBulkOptions(options)
+    return ids.length === 0
+  }
   throw new UsageError(
     `give ids or ${given.join(', ')}, not both`,
     `ids select individual ${noun}s, and a filter selects all that match`,
     `drop one of them${hint}`,
   )
+}
+
+/** The options that a bulk operation cannot honour, and those that only it can. */
+const unusedWith = { filter: ['etag', 'at', 'in'], ids: ['max', 'rate'] } as const
+
+function refuseUnusedOptions(options: object, selection: keyof typeof unusedWith): void {
+  const name = unusedWith[selection].find((one) => one in options)
+  if (name === undefined) return
+  const [needed, why] =
+    selection === 'ids'
+      ? ['a filter', 'ids are changed one by one, at once']
+      : ['ids', 'a bulk operation would change every match without it']
+  throw new UsageError(`--${name} needs ${needed}`, why, `drop --${name}, or select by ${needed}`)
 }
 
 /** Counts the tasks that match `filter` and are in one of the states that the operation changes. */

@@ -19,6 +19,7 @@ import {
   readPayload,
   snakeCase,
 } from '../input/values.ts'
+import { parseCountLimit, refuseZero } from './limits.ts'
 
 export const flags = {
   requestId: { '--request-id <id>': 'request id of an earlier run, to retry it idempotently' },
@@ -102,23 +103,10 @@ export function parseDueTimestamp(options: Options<typeof flags.due>): Span | nu
 export function parseRateLimit({ rate, burst, concurrency }: Options<typeof flags.rateLimit>) {
   if ((rate ?? burst ?? concurrency) === undefined) return null
   return {
-    maxDispatchesPerSecond: refuseZeroLimit(parseOptionalNumber(rate, '--rate'), '--rate'),
+    maxDispatchesPerSecond: refuseZero(parseOptionalNumber(rate, '--rate'), '--rate') ?? 0,
     maxBurstSize: parseOptionalInteger(burst, '--burst') ?? 0,
-    maxConcurrentDispatches: refuseZeroLimit(
-      parseOptionalInteger(concurrency, '--concurrency'),
-      '--concurrency',
-    ),
+    maxConcurrentDispatches: parseCountLimit(concurrency, '--concurrency'),
   }
-}
-
-/** 0 is refused: it looks like "stop", but the API reads it as "unlimited". */
-function refuseZeroLimit(limit: number | undefined, option: string): number {
-  if (limit !== 0) return limit ?? 0
-  throw new UsageError(
-    `${option} 0 would be no limit`,
-    'the server reads 0 as unlimited',
-    'use a number above 0; --clear removes the limit, and a pause stops dispatching',
-  )
 }
 
 export async function parseOverrides(options: Options<typeof flags.overrides>) {

@@ -23,6 +23,7 @@ import {
 import { UsageError } from '../process/failure.ts'
 import { repeatable } from '../session/command.ts'
 import { asGiven, type FieldOption, type FieldOptions, type Read } from './field-options.ts'
+import { refuseZero } from './limits.ts'
 import { parseHttpStatuses } from './task-filter.ts'
 
 /**
@@ -102,7 +103,7 @@ function createValueReader(field: ListedField): Read {
     ? (text, option) => parseOptionalInteger(text, option, range)
     : readers[type]
   if (read === undefined) throw new Error(`${field.path}: no option can read a ${type}`)
-  return field.isLimit ? warnAtZero(read) : read
+  return field.isLimit ? (text, option) => refuseZero(read(text, option), option) : read
 }
 
 const parseSpan = (text: string, option: string): Span => msToSpan(parseDuration(text, option))
@@ -121,15 +122,6 @@ const readers: Readonly<Record<string, Read>> = {
   IntervalSpec: parseInterval,
   CalendarUse: parseCalendarUse,
   RetryRule: parseRetryRule,
-}
-
-/** In other systems a limit of 0 stops everything; here it means unlimited. */
-function warnAtZero(read: Read): Read {
-  return (text, option) => {
-    const limit = read(text, option)
-    if (limit === 0) process.stderr.write(`${option} 0 is no limit; "pause" holds tasks back\n`)
-    return limit
-  }
 }
 
 function parseEnum(

@@ -92,7 +92,6 @@ interface HandledOptions {
   readonly message?: string
   readonly worker?: string | true
   readonly data?: string
-  readonly maxAttempts?: string
 }
 
 /** Parses the options that tasks and the task templates of schedules have in common. */
@@ -104,15 +103,6 @@ export async function parseTaskDefinition(
   assertOneTarget(options)
   const { message, paths } = parseFieldOptions(table, options, purpose)
   const task: Task = message
-  // Refuse 0. It looks like "never retry", but selects the queue's policy, which may retry for
-  // days.
-  if (task.retryPolicy?.maxAttempts === 0) {
-    throw new UsageError(
-      `--max-attempts: "${options.maxAttempts}" is not a valid number of attempts`,
-      'the first attempt counts too',
-      'use 1 for a single attempt, or -1 to retry until --max-age',
-    )
-  }
   const mask = paths.flatMap((path) => expandTargetPath(path, task.target ?? {}))
   task.target &&= normalizeTarget(task.target)
   if (options.data !== undefined) {

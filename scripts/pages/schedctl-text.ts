@@ -84,11 +84,12 @@ An error has three lines: what happened, why (with its [code](errors.md)), and w
 Name the \`--columns\` that you read, because a release may add others.
 There are no prompts. An empty value is refused, so \`--queue "$Q"\` with \`Q\` unset never means
 every queue; only \`--data\`, \`--description\` and the fields that an \`update\` can clear may be
-empty. An option given twice is refused too, unless it is repeatable.
+empty. An option given twice is refused too, unless it is repeatable. So is 0 for attempts, runs, a rate,
+a concurrency or \`--max\`. To remove a limit, use \`--clear\`.
 
 A bulk command needs a filter or \`--all\`, and prints its number of matches before it starts.
 \`--dry-run\` changes nothing, and \`--max\` caps the change. Writes take \`--request-id\` and
-\`--etag\` ([API conventions](api.md#writes)).
+\`--etag\` ([API conventions](api.md#writes)). \`--etag\` needs ids, while \`--max\` and \`--rate\` need a filter.
 
 ## Completion
 
