@@ -5,10 +5,11 @@ import type { SchedulerError } from '#sdk'
 import { announce } from '../options/bulk.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
+import { parseCountLimit } from '../options/limits.ts'
 import { flags } from '../options/request-options.ts'
 import { toProtoJsonList, type Kind } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { parseOptionalInteger, kebabCase, parseName } from '../input/values.ts'
+import { kebabCase, parseName } from '../input/values.ts'
 
 export const resourceKinds = [
   'QUEUE',
@@ -100,7 +101,9 @@ async function applyFiles(
   session: Session,
   { file, dryRun = false, prune = '', maxDeletions, requestId }: ApplyOptions,
 ): Promise<readonly ResourceChange__Output[]> {
-  const { readResources, problemsError } = await import('../resource-files/resource-files.ts')
+  const { readResources, refuseDoubts, problemsError } = await import(
+    '../resource-files/resource-files.ts'
+  )
   const { applyResources } = await import('#sdk')
   const given = await readResources(file)
   const request = {
@@ -108,15 +111,20 @@ async function applyFiles(
     resources: given.map(({ resource }) => resource),
     dryRun,
     prune,
-    maxDeletions: parseOptionalInteger(maxDeletions, '--max-deletions') ?? 0,
-  }
-  if (prune !== '' && !dryRun) {
-    await announce(session, { verb: 'deletes', noun: 'resource' }, async () => {
-      const planned = await applyResources(session.call, { ...request, dryRun: true })
-      return { count: planned.filter(({ action }) => action === 'CHANGE_ACTION_DELETE').length }
-    })
+    maxDeletions: parseCountLimit(maxDeletions, '--max-deletions'),
   }
   try {
+    const hasDoubts = given.some(({ doubts }) => doubts.length > 0)
+    const plan = () => applyResources(session.call, { ...request, dryRun: true })
+    const planned = hasDoubts || dryRun ? await plan() : undefined
+    if (planned !== undefined) refuseDoubts(given, planned)
+    if (planned !== undefined && dryRun) return planned
+    if (prune !== '') {
+      await announce(session, { verb: 'deletes', noun: 'resource' }, async () => {
+        const changes = planned ?? (await plan())
+        return { count: changes.filter(({ action }) => action === 'CHANGE_ACTION_DELETE').length }
+      })
+    }
     const named = requestId === undefined ? request : { ...request, requestId }
     return await applyResources(session.call, named)
   } catch (error) {

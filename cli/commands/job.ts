@@ -103,10 +103,11 @@ async function checkInput(
 }
 
 async function readInput(data: string | undefined): Promise<Buffer> {
-  const payload = await readPayload(data ?? '')
+  const { decodeInput } = await import('../input/decode-input.ts')
+  const text = decodeInput(await readPayload(data ?? ''), '--data')
   try {
-    if (payload.length > 0) JSON.parse(payload.toString())
-    return payload
+    if (text !== '') JSON.parse(text)
+    return Buffer.from(text)
   } catch {
     throw new UsageError(
       '--data is not JSON',

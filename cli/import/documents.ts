@@ -26,6 +26,11 @@ export function parseEntries(
   })
 }
 
+/** A job's data may hold an id of 19 digits, which a number would round. */
+function keepLongIntegers(_: string, value: unknown, { source = '' }): unknown {
+  return /^-?\d+$/.test(source) && !Number.isSafeInteger(value) ? JSON.rawJSON(source) : value
+}
+
 function parseJsonValues(text: string): unknown[] | undefined {
   if (!/^\s*[[{]/.test(text)) return undefined
   const values: unknown[] = []
@@ -36,7 +41,7 @@ function parseJsonValues(text: string): unknown[] | undefined {
       if (token.startsWith('"')) continue
       depth += '[{'.includes(token) ? 1 : -1
       if (depth > 0) continue
-      values.push(JSON.parse(text.slice(from, index + 1)))
+      values.push(JSON.parse(text.slice(from, index + 1), keepLongIntegers))
       from = index + 1
     }
   } catch {

@@ -173,6 +173,16 @@ test('what console.log has left out does not become a payload', () => {
   has(printed("'[Object]'").schedules, [{ taskTemplate: { payloadText: '"[Object]"' } }])
 })
 
+test("a long integer in a job's data keeps its digits", () => {
+  const data = '{"account":1234567890123456789}'
+  const { schedules } = imported(
+    'bullmq',
+    {},
+    `[{"key":"k","every":5000,"template":{"data":${data}}}]`,
+  )
+  has(schedules, [{ taskTemplate: { payloadText: data } }])
+})
+
 test('the zones of Java and Windows are translated, with a note', () => {
   const zones = {
     BST: 'Asia/Dhaka',

@@ -3,8 +3,11 @@
 // schema.
 
 import { isMap, isSeq, type Node, stringify } from 'yaml'
-import { type MeantAt, Source, SourceError, type Value } from './yaml-source.ts'
+import { describeDoubt, type Doubt, normalizeName } from './doubts.ts'
+import { type Piece, splitList } from './list-pieces.ts'
+import { type MeantAt, Source, SourceError, type Value, yamlBytesMax } from './yaml-source.ts'
 
+export { findRefusedDoubts } from './doubts.ts'
 export { type MeantAt, SourceError }
 
 type Json = Readonly<Record<string, unknown>>
@@ -12,6 +15,7 @@ type Json = Readonly<Record<string, unknown>>
 export interface ParsedResource {
   /** A resource in the API's JSON. */
   readonly value: Value
+  readonly doubts: readonly Doubt[]
   /**
    * Describes where a field is in the file, as in `a.yaml:12 schedule nightly:
    * taskTemplate.payload`. The path may be in camelCase or snake_case.
@@ -32,13 +36,36 @@ export function parseResources(
   { file, text }: { readonly file: string; readonly text: string },
   meantAt: MeantAt,
 ): ParsedResource[] {
-  return Source.parseAll(text).flatMap((source) =>
-    findResourceNodes(source).map((node) => ({
-      value: source.valueOf(node, [], meantAt),
-      locationOf: (path: string) => formatLocation({ file, source, node }, path),
+  const pieces = text.length > yamlBytesMax ? splitList(text.replaceAll(/\r\n?/g, '\n')) : undefined
+  // Only the last piece's syntax tree stays in memory, so `locationOf` may have to parse again.
+  let last: { readonly piece: Piece | undefined; readonly items: readonly Item[] } | undefined
+  const itemsOf = (piece: Piece | undefined): readonly Item[] => {
+    if (last !== undefined && last.piece === piece) return last.items
+    const sources = piece ? Source.parseAll(piece.text, piece) : Source.parseAll(text)
+    const items = sources.flatMap((source) =>
+      findResourceNodes(source).map((node) => ({ file, source, node })),
+    )
+    last = { piece, items }
+    return items
+  }
+  return (pieces ?? [undefined]).flatMap((piece) =>
+    itemsOf(piece).map((item, at) => ({
+      ...readItem(item, meantAt),
+      locationOf: (path: string) => formatLocation(itemsOf(piece)[at] as Item, path),
     })),
   )
 }
+
+function readItem({ source, node }: Item, meantAt: MeantAt): Omit<ParsedResource, 'locationOf'> {
+  const doubts: Doubt[] = []
+  const value = source.valueOf(node, [], meantAt, (scalar, path, meant) => {
+    const description = describeDoubt(scalar, path, meant)
+    if (description !== undefined) doubts.push({ path, line: source.lineOf(scalar), description })
+  })
+  return { value, doubts }
+}
+
+const heading = 'resources:\n'
 
 /** Formats resources, given in the API's JSON, as one document with a `resources` list. */
 export function formatResourceDocument(
@@ -47,8 +74,15 @@ export function formatResourceDocument(
 ): string {
   const all = { resources: resources.map(makePayloadsReadable) }
   if (format !== 'yaml') return JSON.stringify(all, null, format === 'json' ? 2 : 0)
-  // Do not turn equal objects into YAML aliases, so that users can edit each one separately.
-  return stringify(all, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd()
+  if (resources.length === 0) return 'resources: []'
+  // The library's syntax tree for all resources of a large cluster would take a GiB. Equal objects
+  // do not become YAML aliases, so that users can edit each one separately.
+  const items = all.resources.map((resource) =>
+    stringify({ resources: [resource] }, { lineWidth: 0, aliasDuplicateObjects: false }).slice(
+      heading.length,
+    ),
+  )
+  return (heading + items.join('')).trimEnd()
 }
 
 /** A document is a list, has a `resources` key, or is a single resource. */
@@ -111,8 +145,6 @@ function splitPath(path: string): string[] {
     ([, key, name]) => key ?? name ?? '',
   )
 }
-
-const normalizeName = (name: string): string => name.replaceAll('_', '').toLowerCase()
 
 function appendToPath(path: string, name: string): string {
   if (/^\d+$/.test(name)) return `${path}[${name}]`

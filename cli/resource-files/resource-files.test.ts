@@ -6,7 +6,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { listFields, rootMessages } from '#proto/fields'
 import { UsageError } from '../process/failure.ts'
+import { findRefusedDoubts, limitNames } from './doubts.ts'
+import { formatResourceDocument } from './resource-documents.ts'
 import { readResources } from './resource-files.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'schedctl-files-'))
@@ -64,8 +67,49 @@ test('what is typed where a text is meant stays as it was typed', async () => {
   }
   assert.equal(await payload('payloadText: 1.10'), '1.10')
   assert.equal(await payload('payload_json: {"a": 1.50, b: true}'), '{"a":1.5,"b":true}')
-  const long = '- schedule: {taskTemplate: {payloadJson: {id: 12345678901234567890}}}\n'
-  assert.match(await refused(long), /a\.yaml:1.*more digits than a number in JSON keeps/)
+  for (const exact of ['{"id":-12345678901234567891}', '9007199254740993']) {
+    assert.equal(await payload(`payloadJson: ${exact}`), exact)
+  }
+  await assert.rejects(payload('payloadJson: 0xde0b295669a9fd93d5f28d9e'), { why: /in quotes/ })
+})
+
+test('a zero limit, or a lost zero or sign, is refused unless it is already stored', async () => {
+  const text =
+    '- schedule:\n    maxRuns: 0\n    labels: {maxRuns: 0}\n    taskTemplate:\n      priority: 0\n' +
+    '      payloadJson: [01234, +4930123, "01", 0, 0.5, {maxRuns: 0}]\n' +
+    '- queue: {rate_limit: {max_concurrent_dispatches: "0"}}\n' +
+    '  keys: [{key: a, limit: {maxDispatchesPerSecond: 0.0}}]\n'
+  const given = await readResources([fileOf(text)])
+  const refusedLines = (action: string, ...paths: string[]): string => {
+    const change = { action: `CHANGE_ACTION_${action}`, fields: paths.map((path) => ({ path })) }
+    const doubts = given.flatMap((one) => findRefusedDoubts(one.doubts, change))
+    return doubts.map(({ line }) => line).join()
+  }
+  assert.equal(refusedLines('CREATE'), '2,6,6,7,8')
+  assert.equal(refusedLines('NONE'), '')
+  assert.equal(refusedLines('UPDATE', 'labels', 'task_template.priority'), '')
+  assert.equal(refusedLines('UPDATE', 'max_runs', 'rate_limit'), '2,7')
+  assert.equal(refusedLines('UPDATE', 'task_template.payload', 'keys["a.b"]'), '6,6,8')
+  const limits = rootMessages.flatMap(listFields).filter(({ isLimit }) => isLimit)
+  assert.deepEqual(new Set(limits.map(({ path }) => path.split('.').at(-1))), new Set(limitNames))
+})
+
+test('an export of any size is read in pieces, and its errors keep their lines', async () => {
+  // The dashes and brackets within the text must not be taken for the start or end of an item.
+  const description = `a\n- b\n  - c\n"}],${'x'.repeat(40_000)}\n`
+  const queues = Array.from({ length: 850 }, (_, at) => ({
+    queue: { queueId: `q${at}`, description },
+  }))
+  for (const format of ['yaml', 'json', 'jsonl'] as const) {
+    const text = formatResourceDocument(queues, format)
+    const found = await readResources([fileOf(text.replaceAll('\n', '\r\n'))])
+    assert.partialDeepStrictEqual(
+      found.map(({ resource }) => resource),
+      queues,
+    )
+    const line = text.slice(0, text.indexOf('q700')).split('\n').length
+    assert.equal(found[700]?.locationOf('queue.queueId').split(':')[1], `${line} queue q700`)
+  }
 })
 
 test('anchors, merges and byte-order marks are read as everywhere', async () => {

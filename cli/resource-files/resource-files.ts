@@ -5,12 +5,19 @@ import { readFile } from 'node:fs/promises'
 import { fromJson, JsonProblems, findValueKind, type MessageOutputs } from '#proto'
 import { readText } from '#proto/text'
 import { errorMessage, UsageError } from '../process/failure.ts'
-import { parseResources, SourceError, type ParsedResource } from './resource-documents.ts'
+import {
+  findRefusedDoubts,
+  parseResources,
+  SourceError,
+  type ParsedResource,
+} from './resource-documents.ts'
 import { readInputBytes } from '../input/values.ts'
 
 export interface FileResource {
   readonly resource: MessageOutputs['Resource']
   readonly locationOf: ParsedResource['locationOf']
+  readonly doubts: ParsedResource['doubts']
+  readonly fileName: string
 }
 
 interface Problem {
@@ -21,13 +28,17 @@ interface Problem {
 /** More errors than this would bury the first one. */
 const problemsShownMax = 10
 
+/** A file becomes one string, which V8 limits to 512 MiB. */
+const fileBytesMax = 500 << 20
+
 /** Returns the resources in file order. Throws a UsageError that locates every error. */
 export async function readResources(files: readonly string[]): Promise<FileResource[]> {
   const found: FileResource[] = []
   const wrong: Problem[] = []
-  const read = ({ value, locationOf }: ParsedResource): void => {
+  const read = ({ value, locationOf, doubts }: ParsedResource, fileName: string): void => {
     try {
-      found.push({ resource: fromJson('Resource', value, { refuseWords: true }), locationOf })
+      const resource = fromJson('Resource', value, { refuseWords: true })
+      found.push({ resource, locationOf, doubts, fileName })
     } catch (error) {
       if (!(error instanceof JsonProblems)) throw error
       for (const { field, description } of error.problems) {
@@ -38,12 +49,27 @@ export async function readResources(files: readonly string[]): Promise<FileResou
     }
   }
   for (const file of files) {
-    for (const written of parseFile(file, await readFileText(file))) read(written)
+    for (const written of parseFile(file, await readFileText(file)))
+      read(written, formatFileName(file))
   }
   if (wrong.length > 0) throw problemsError(wrong)
   if (found.length === 0)
     throw unreadableFileError(files.map(formatFileName).join(', '), 'it holds no resource')
   return found
+}
+
+/** `planned` is the outcome of a dry run, which has one change for each resource, in order. */
+export function refuseDoubts(
+  given: readonly FileResource[],
+  planned: readonly MessageOutputs['ResourceChange'][],
+): void {
+  const wrong = given.flatMap(({ doubts, fileName }, at) =>
+    findRefusedDoubts(doubts, planned[at]).map(({ line, description }) => ({
+      location: `${fileName}:${line}`,
+      description,
+    })),
+  )
+  if (wrong.length > 0) throw problemsError(wrong)
 }
 
 export function problemsError(wrong: readonly Problem[]): UsageError {
@@ -70,6 +96,10 @@ async function readFileText(file: string): Promise<string> {
       formatFileName(file),
       why.startsWith('EISDIR') ? 'it is a directory: name its files' : why,
     )
+  }
+  if (bytes.length > fileBytesMax) {
+    const why = `it is larger than ${fileBytesMax >> 20} MiB`
+    throw unreadableFileError(formatFileName(file), why, 'split it into several files')
   }
   const text = readText(bytes)
   if (!text.ok) throw unreadableFileError(formatFileName(file), text.wrong, text.howToFix)

@@ -17,11 +17,14 @@ import {
 import { parseJsonNodes } from './json-nodes.ts'
 import { Aliases } from './yaml-aliases.ts'
 
+/** An integer of a payload that a number cannot hold is a `JSON.rawJSON` object. */
 export type Value =
   null | boolean | number | string | readonly Value[] | { readonly [name: string]: Value }
 
 /** The type expected at a path, which decides whether `1.10` is a number or a string. */
 export type MeantAt = (path: readonly string[]) => 'text' | 'json' | 'value'
+
+type OnScalar = (scalar: Scalar, path: readonly string[], meant: ReturnType<MeantAt>) => void
 
 export class SourceError extends Error {
   readonly line: number
@@ -33,7 +36,7 @@ export class SourceError extends Error {
 }
 
 /** At these size limits, parsing a file already takes one or two GiB of memory. */
-const yamlBytesMax = 8 << 20
+export const yamlBytesMax = 8 << 20
 const jsonBytesMax = 32 << 20
 
 /**
@@ -47,11 +50,13 @@ export interface SourceOptions {
    * error.
    */
   readonly onRepeatedKey?: (line: number, name: string) => void
+  /** If the text is a piece of a large file, this is the line of that file at which it begins. */
+  readonly firstLine?: number
 }
 
 /** The state that all documents of one file share. */
 interface SourceFile extends SourceOptions {
-  readonly lines: LineCounter
+  readonly lineAt: (offset: number) => number
   readonly aliases: Aliases
   readonly looksLikeJson: boolean
 }
@@ -74,10 +79,12 @@ export class Source {
     const lines = new LineCounter()
     lines.addNewLine(0)
     for (const { index } of text.matchAll(/\n/g)) lines.addNewLine(index + 1)
+    const lineAt = (offset: number): number =>
+      lines.linePos(offset).line + (options.firstLine ?? 1) - 1
     const aliases = new Aliases((node, why) => {
-      throw new SourceError(lines.linePos(node.range?.[0] ?? 0).line, why)
+      throw new SourceError(lineAt(node.range?.[0] ?? 0), why)
     })
-    const file = { ...options, lines, aliases, looksLikeJson: /^[\s[]*\{\s*"/.test(text) }
+    const file = { ...options, lineAt, aliases, looksLikeJson: /^[\s[]*\{\s*"/.test(text) }
     const json = parseJsonNodes(text)
     if (json !== undefined) aliases.addDocument(json)
     const roots = json === undefined ? parseYamlRoots(text, file) : [json]
@@ -85,12 +92,16 @@ export class Source {
   }
 
   lineOf(node: Node | null | undefined): number {
-    return this.file.lines.linePos(node?.range?.[0] ?? 0).line
+    return this.file.lineAt(node?.range?.[0] ?? 0)
   }
 
   /** Follows an alias. */
   resolveAlias(node: Node | null): Node | null {
     if (!isAlias(node)) return node
+    if (this.file.firstLine !== undefined) {
+      const why = `a file of over ${yamlBytesMax >> 20} MiB cannot have aliases: split it`
+      throw new SourceError(this.lineOf(node), `${why}; ${starHint(node)}`)
+    }
     const found = this.file.aliases.targetOf(node)
     if (found !== undefined) return found
     throw new SourceError(
@@ -113,13 +124,19 @@ export class Source {
     return merge === undefined ? own : new Map([...this.listMergedMembers(merge), ...own])
   }
 
-  valueOf(node: Node | null, path: readonly string[], meantAt: MeantAt): Value {
+  valueOf(
+    node: Node | null,
+    path: readonly string[],
+    meantAt: MeantAt,
+    onScalar?: OnScalar,
+  ): Value {
     const found = this.resolveAlias(node)
-    if (isSeq(found)) return found.items.map((item) => this.valueOf(item as Node, path, meantAt))
+    if (isSeq(found))
+      return found.items.map((item) => this.valueOf(item as Node, path, meantAt, onScalar))
     if (isMap(found)) {
       const members = [...this.membersOf(found)].map(([name, { value }]) => [
         name,
-        this.valueOf(value, [...path, name], meantAt),
+        this.valueOf(value, [...path, name], meantAt, onScalar),
       ])
       return Object.fromEntries(members) as Value
     }
@@ -129,9 +146,10 @@ export class Source {
       const why = `JSON has no ${found.source}: write null, or put it in quotes`
       throw new SourceError(this.lineOf(node), why)
     }
+    onScalar?.(found, path, meant)
     const value = convertScalar(found, meant)
     if (value !== undefined) return value
-    const why = `${found.source} has more digits than a number in JSON keeps: put it in quotes`
+    const why = `${found.source} would be rounded as a number: put it in quotes`
     throw new SourceError(this.lineOf(node), why)
   }
 
@@ -167,7 +185,7 @@ function checkSize(text: string, bytesMax: number, remedy: string): void {
   throw new SourceError(1, `it is larger than ${bytesMax >> 20} MiB: ${remedy}`)
 }
 
-function parseYamlRoots(text: string, { lines, aliases }: SourceFile): Node[] {
+function parseYamlRoots(text: string, { lineAt, aliases }: SourceFile): Node[] {
   checkSize(text, yamlBytesMax, `split it, or give valid JSON of up to ${jsonBytesMax >> 20} MiB`)
   // The parser's check for duplicate keys takes quadratic time, so `membersOf` checks instead.
   const documents = parseAllDocuments(text, { prettyErrors: false, uniqueKeys: false })
@@ -178,8 +196,8 @@ function parseYamlRoots(text: string, { lines, aliases }: SourceFile): Node[] {
     aliases.addDocument(contents)
     const [wrong] = [...errors, ...warnings]
     if (wrong !== undefined) {
-      const { line } = lines.linePos(wrong.pos[0])
-      throw new SourceError(line, wrong.message + hintFor(text.split('\n')[line - 1] ?? ''))
+      const line = lineAt(wrong.pos[0])
+      throw new SourceError(line, wrong.message + hintFor(text.split('\n')[line - lineAt(0)] ?? ''))
     }
     const isNothing = isScalar(contents) && contents.value === null && !contents.source
     return contents === null || isNothing ? [] : [contents]
@@ -190,8 +208,8 @@ const isMergeKey = (key: Node): boolean =>
   isScalar(key) && key.type === 'PLAIN' && key.source === '<<'
 
 /**
- * Converts a scalar to the expected type. Returns undefined for an integer that would lose digits
- * as a JSON number.
+ * Converts a scalar to the expected type. Returns undefined for an integer that would lose digits:
+ * a long hexadecimal one, which is usually an address or a hash, or any in an old browser.
  */
 function convertScalar({ value, source }: Scalar, meant: ReturnType<MeantAt>): Value | undefined {
   // A label without a value is an empty string; an explicit "null" is not.
@@ -200,10 +218,12 @@ function convertScalar({ value, source }: Scalar, meant: ReturnType<MeantAt>): V
   const typed = source ?? JSON.stringify(value)
   if (meant === 'text') return typed
   if (typeof value !== 'number') return typeof value === 'boolean' ? value : typed
-  const isWhole = /^[-+]?\d+$/.test(typed)
-  if (!isWhole || Number.isSafeInteger(value)) return value
+  if (Number.isSafeInteger(value)) return value
+  if (meant === 'json' && /^0[xo]/.test(typed)) return undefined
+  if (!/^[-+]?\d+$/.test(typed)) return value
   // ProtoJSON writes 64-bit fields as strings, with all their digits.
-  return meant === 'json' ? undefined : typed
+  if (meant !== 'json') return typed
+  return 'rawJSON' in JSON ? (JSON.rawJSON(String(BigInt(typed))) as unknown as Value) : undefined
 }
 
 // ------------------------------------------------------------------------------------------- hints

@@ -196,8 +196,9 @@ These hold for each file of \`schedctl apply\` and \`diff\`, and for YAML that i
 
 | what | limit |
 |---|---|
-| size as YAML | {cli/resource-files/yaml-source#yamlBytesMax} |
-| size as JSON | {cli/resource-files/yaml-source#jsonBytesMax} |
+| size of one list of resources without aliases, as \`export\` writes it | {cli/resource-files/resource-files#fileBytesMax} |
+| size of other YAML | {cli/resource-files/yaml-source#yamlBytesMax} |
+| size of other JSON | {cli/resource-files/yaml-source#jsonBytesMax} |
 | levels of nesting | {cli/resource-files/yaml-aliases#depthMax} |
 | values that YAML aliases expand to | {cli/resource-files/yaml-aliases#aliasedValuesMax} |
 

@@ -168,12 +168,14 @@ function useEditor() {
 }
 
 async function send(at: string, { text, prune }: Input, fields: object): Promise<Change[]> {
-  const { resourcesIn, placeOf } = await loadFileParser()
+  const { resourcesIn, placeOf, refuseDoubts } = await loadFileParser()
   const written = resourcesIn(text)
   const resources = written.map(({ value }) => value)
   try {
     const request = { resources, pruneLabelSelector: prune.trim(), ...fields }
     const { changes = [] } = await post<'ApplyResourcesResponse'>(`${at}:apply`, request)
+    // The page applies only what a dry run has shown.
+    if ('dryRun' in fields) refuseDoubts(written, changes)
     // List deletions first, because they most need the user's review.
     return changes
       .filter(({ action }) => action !== 'CHANGE_ACTION_NONE')

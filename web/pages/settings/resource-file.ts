@@ -4,6 +4,7 @@
 
 import {
   camelCase,
+  findRefusedDoubts,
   formatResourceDocument,
   type MeantAt,
   parseResources,
@@ -70,8 +71,6 @@ function read(text: string, meantAt: MeantAt): readonly ParsedResource[] {
     return parseResources({ file: 'Line', text }, meantAt)
   } catch (error) {
     if (!(error instanceof SourceError)) throw error
-    const exact = error.message.includes('more digits') ? parseExactJson(text) : undefined
-    if (exact !== undefined) return exact.map((value) => ({ value, locationOf: (path) => path }))
     throw new Error(`Line ${error.line}: ${error.message}`, { cause: error })
   }
 }
@@ -95,28 +94,12 @@ export function placeOf(field: string, written: readonly ParsedResource[]): stri
   return written[Number(at)]?.locationOf(path).replace(/^Line:(\d+) ?/, 'Line $1, ') ?? field
 }
 
-/** Parses JSON without rounding long numbers. Returns undefined if the text is not JSON. */
-function parseExactJson(text: string): ParsedResource['value'][] | undefined {
-  try {
-    const json = JSON.parse(text, preserveDigits) as { resources?: [] }
-    return [json.resources ?? json].flat()
-  } catch {
-    return undefined
-  }
-}
-
-/**
- * A JSON reviver that keeps the digits of numbers. A payload may contain a 19-digit id, which a
- * JavaScript number would round.
- */
-function preserveDigits(
-  _: string,
-  value: unknown,
-  context?: { readonly source?: string },
-): unknown {
-  if (typeof value !== 'number') return value
-  const { rawJSON } = JSON as { rawJSON?: (text: string) => unknown }
-  if (rawJSON !== undefined && context?.source !== undefined) return rawJSON(context.source)
-  if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
-  throw new Error('it has a number with more digits than this browser keeps')
+/** Throws if the changes, one for each resource, would store a value that was not meant. */
+export function refuseDoubts(
+  written: readonly ParsedResource[],
+  changes: readonly Message<'ResourceChange'>[],
+): void {
+  const refused = written.flatMap(({ doubts }, at) => findRefusedDoubts(doubts, changes[at]))
+  const lines = refused.map(({ line, description }) => `Line ${line}: ${description}`)
+  if (lines.length > 0) throw new Error(lines.join('\n'))
 }
