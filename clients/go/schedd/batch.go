@@ -83,6 +83,9 @@ func (b *batch[T]) create(ctx context.Context, count int, options []Option, item
 	for i := range count {
 		id, body := itemAt(i)
 		results[i].ID = id
+		if results[i].Err = checkLimits(body); results[i].Err != nil {
+			continue
+		}
 		encoded, err := protojson.Marshal(body)
 		if err != nil {
 			results[i].Err = invalid(b.kind, err.Error())

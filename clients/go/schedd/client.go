@@ -104,6 +104,9 @@ func NewClient(config Config) (*Client, error) {
 	case config.CertificateFile != "" && (config.TLS != nil || config.Transport != nil):
 		return nil, invalid("CertificateFile", "has no effect with TLS or Transport: set the certificate there")
 	}
+	if refusal := cmp.Or(checkLimit("Timeout", config.Timeout), checkLimit("AttemptTimeout", config.AttemptTimeout)); refusal != nil {
+		return nil, refusal
+	}
 	config.Timeout = cmp.Or(config.Timeout, defaultTimeout)
 	config.AttemptTimeout = cmp.Or(config.AttemptTimeout, defaultAttemptTimeout)
 	if config.OnWarning == nil {

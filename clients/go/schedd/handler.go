@@ -2,11 +2,12 @@ package schedd
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
+
+	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
 )
 
 // Handler runs one attempt of a task.
@@ -76,12 +77,12 @@ func (j *Job) hasMadeWay(err error) bool {
 }
 
 // JSONHandler decodes the payload for a handler. If it cannot be decoded, the task fails
-// permanently.
+// permanently. In an interface, an integer that a float64 would round becomes a json.Number.
 func JSONHandler[Payload any](handle func(context.Context, *Job, Payload) (any, error)) Handler {
 	return func(ctx context.Context, job *Job) (any, error) {
 		var payload Payload
 		if len(job.Task.Payload) > 0 {
-			if err := json.Unmarshal(job.Task.Payload, &payload); err != nil {
+			if err := strictjson.UnmarshalKeepingIntegers(job.Task.Payload, &payload); err != nil {
 				return nil, Permanent(fmt.Errorf("the payload is not the JSON of a %T: %w", payload, err))
 			}
 		}

@@ -6,7 +6,6 @@ package schedd
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -76,7 +75,7 @@ func decodeLeniently[In any](data []byte) (input In, fits bool) {
 	defer func() { _ = recover() }()
 	input, mismatch := strictjson.Unmarshal[In](data)
 	if mismatch != nil {
-		_ = json.Unmarshal(data, &input)
+		_ = strictjson.UnmarshalKeepingIntegers(data, &input)
 	}
 	return input, mismatch == nil
 }

@@ -23,11 +23,7 @@ func WaitFor[Value any](ctx context.Context, job *Job, name string, timeout time
 
 // WaitForUntil is like [WaitFor], but times out at the given time.
 func WaitForUntil[Value any](ctx context.Context, job *Job, name string, until time.Time) (value Value, arrived bool, err error) {
-	if until.IsZero() {
-		// The zero time would be left out of the request. Like any other past time, it times out at once.
-		return WaitFor[Value](ctx, job, name, 0)
-	}
-	return waitForSignal[Value](ctx, job, name, object{"signalUntil": until})
+	return waitForSignal[Value](ctx, job, name, object{"signalUntil": formatWaitEnd(until)})
 }
 
 func waitForSignal[Value any](ctx context.Context, job *Job, name string, timeout object) (value Value, arrived bool, err error) {

@@ -74,8 +74,12 @@ func (j *Job) Sleep(ctx context.Context, name string, duration time.Duration) er
 
 // SleepUntil is like [Job.Sleep], but waits until a time.
 func (j *Job) SleepUntil(ctx context.Context, name string, until time.Time) error {
-	return j.sleep(ctx, name, object{"sleepUntil": until})
+	return j.sleep(ctx, name, object{"sleepUntil": formatWaitEnd(until)})
 }
+
+// formatWaitEnd keeps the zero time in a request, so that the server refuses it like any other time
+// before 2000. As a time.Time, it would be left out.
+func formatWaitEnd(until time.Time) string { return until.UTC().Format(time.RFC3339Nano) }
 
 func (j *Job) sleep(ctx context.Context, name string, fields object) error {
 	return j.takeStep(ctx, name, StepKindSleep, func(_ *ticket, name string, stored JobStep) error {

@@ -24,6 +24,7 @@ var (
 	// as in proto/limits.ts.
 	taskIDPattern = regexp.MustCompile(`^[\w.:~-]{1,200}(?:@(?:\d{8}T\d{6}\.\d{3}Z|c-[0-9a-f]{24}|` +
 		`rerun-[0-9a-f]{16}|callback-\d|[0-9a-f]{32})[\w.:~-]*)*$`)
+	dueTimeMin     = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
 	queuePattern   = regexp.MustCompile(`^[A-Za-z0-9_.-]{0,100}$`)
 	handlerPattern = regexp.MustCompile(`^[A-Za-z0-9_.:~-]{0,128}$`)
 	methodPattern  = regexp.MustCompile(`^(|POST|PUT|PATCH|GET|DELETE|HEAD)$`)
@@ -45,8 +46,14 @@ func buildOutboxRow(task Task, path string) (map[string]any, error) {
 		return nil, invalid(path+".Priority", "must be 0 to 9")
 	case !task.ScheduleTime.IsZero() && task.Delay != 0:
 		return nil, invalid(path+".Delay", "and ScheduleTime are two times: give one")
+	case !task.ScheduleTime.IsZero() && task.ScheduleTime.Before(dueTimeMin):
+		return nil, invalid(path+".ScheduleTime", "is before the year 2000, and so would be due at once; "+
+			"it may be seconds that were read as milliseconds: give the intended time, or the present")
 	case len(task.Payload) > 1<<20:
 		return nil, invalid(path+".Payload", "is longer than 1 MiB: store it elsewhere, and send a reference")
+	}
+	if refusal := checkLimits(object{path: task}); refusal != nil {
+		return nil, refusal
 	}
 	// A task with a dedupe key or an ordering key has to be on that key's shard, so the server
 	// chooses its id.

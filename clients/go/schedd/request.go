@@ -2,6 +2,7 @@ package schedd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -128,8 +129,8 @@ func (c *Client) exchange(ctx context.Context, r *request, endpoint string, answ
 }
 
 func (c *Client) buildHTTPRequest(ctx context.Context, r *request, at string) (*http.Request, *Error) {
-	if r.refusal != nil {
-		return nil, r.refusal
+	if refusal := cmp.Or(r.refusal, checkLimits(r.fields)); refusal != nil {
+		return nil, refusal
 	}
 	address, body := at+r.path, []byte(nil)
 	var err error

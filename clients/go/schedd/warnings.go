@@ -37,7 +37,7 @@ func (c *Client) reportWarnings(r *request, body []byte) {
 		// A queue that was read and is sent back carries the latencies that the server measured.
 		isMeasured := strings.HasPrefix(path, "queue.stats.")
 		if !isMeasured && d > 0 && d < bareNumberMax && d%time.Millisecond != 0 {
-			const message = "is a few milliseconds or less. A time.Duration counts nanoseconds: for an hour write time.Hour, not 3600"
+			const message = "is a few milliseconds or less. " + unitAdvice
 			c.config.OnWarning(Warning{"DURATION_WITHOUT_UNIT", path, message})
 		}
 	})

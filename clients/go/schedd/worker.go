@@ -155,6 +155,9 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	case config.IdleTimeout != 0 && (config.IdleTimeout < idleTimeoutMin || config.IdleTimeout > idleTimeoutMax):
 		return nil, invalid("IdleTimeout", "must be 1 second to 24 hours")
 	}
+	if refusal := checkLimit("StopTimeout", config.StopTimeout); refusal != nil {
+		return nil, refusal
+	}
 	handlers := map[string]Handler{}
 	for name, handler := range config.Handlers {
 		if handler == nil {

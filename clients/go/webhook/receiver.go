@@ -78,6 +78,8 @@ func NewReceiver(config Config) (*Receiver, error) {
 		return nil, errors.New("webhook: Unsigned cannot be combined with Secrets: leave one out")
 	case min(config.Tolerance, config.Timeout, config.Wait) < 0:
 		return nil, errors.New("webhook: Tolerance, Timeout and Wait must not be negative")
+	case lacksUnit(config.Tolerance) || lacksUnit(config.Timeout):
+		return nil, errors.New("webhook: Tolerance and Timeout must be a millisecond or more: write 30 * time.Second, not 30")
 	case config.MaxBodyBytes < 0 || config.MaxRequests < 0:
 		return nil, errors.New("webhook: MaxBodyBytes and MaxRequests must not be negative")
 	}
@@ -213,3 +215,6 @@ func answerBusy(w http.ResponseWriter, why string) {
 	w.Header().Set("Retry-After", "1")
 	http.Error(w, why, http.StatusServiceUnavailable)
 }
+
+// lacksUnit recognizes a bare number, which a time.Duration reads as nanoseconds.
+func lacksUnit(d time.Duration) bool { return d > 0 && d < time.Millisecond }
