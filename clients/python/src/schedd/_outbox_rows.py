@@ -8,7 +8,7 @@ import dataclasses
 import re
 import uuid
 from collections.abc import Collection, Mapping
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from schedd import models
@@ -22,6 +22,7 @@ PAYLOAD_BYTES_DEFAULT_MAX = 256 * 1024
 PAYLOAD_BYTES_MAX = 1024 * 1024
 PROBE_TIMEOUT = timedelta(seconds=2)
 PRIORITY_MAX = 9
+DUE_TIME_MIN = datetime(2000, 1, 1, tzinfo=UTC)
 
 _DESTINATIONS = ("rabbitmq", "nats", "redisStream", "kafka", "sqs")
 # A plain id, or one that the server has made with a prefix or a suffix, as in proto/limits.ts.
@@ -130,6 +131,9 @@ def _check(fields: Mapping[str, Any], wire: Json, prefix: str) -> None:
         _check_target(callback.get("target", {}), f"{prefix}callbacks[{at}].target")
     if not _TASK_ID.fullmatch(fields.get("task_id") or "unset"):
         raise invalid_argument(f"{prefix}task_id", _TASK_ID_RULE)
+    if (due := fields.get("at")) is not None and due < DUE_TIME_MIN <= datetime.now(UTC):
+        why = "is before the year 2000, and so would be due at once"
+        raise invalid_argument(f"{prefix}at", f"{why}: give the intended time, or the present")
     for key, (characters, length) in _NAMES.items():
         if not re.fullmatch(f"[{characters}]{{0,{length}}}", fields.get(key) or ""):
             raise invalid_argument(prefix + key, f"must be 1 to {length} of [{characters}]")

@@ -23,6 +23,11 @@ def resolve_annotations(owner: Any) -> dict[str, Any]:
     return hints
 
 
+def resolve_hint(hint: Any, owner: type) -> Any:
+    """Resolves a type that a class has named outside its annotations, perhaps in quotes."""
+    return _resolve(hint, _find_visible_names(owner))
+
+
 def _find_visible_names(owner: Any) -> dict[str, Any]:
     if not isinstance(owner, type):
         return dict(getattr(inspect.unwrap(owner), "__globals__", {}))

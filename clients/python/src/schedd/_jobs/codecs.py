@@ -7,9 +7,19 @@ import functools
 from collections import abc
 from collections.abc import Callable, Sequence
 from pathlib import PurePath
-from typing import Annotated, Any, Literal, TypeVar, Union, get_args, get_origin
+from typing import (
+    Annotated,
+    Any,
+    Literal,
+    Never,
+    NoExtraItems,
+    TypeVar,
+    Union,
+    get_args,
+    get_origin,
+)
 
-from schedd._jobs.annotations import UNKNOWN, resolve_annotations
+from schedd._jobs.annotations import UNKNOWN, resolve_annotations, resolve_hint
 from schedd._values.codec import Codec, TypeMismatch
 from schedd._values.containers import (
     build_collection_codec,
@@ -70,8 +80,9 @@ def build_codec(hint: Any, *, is_result: bool = False, enclosing: tuple[Any, ...
         return build_tuple_codec([inner(one) for one in arguments])
     if kind in _COLLECTIONS:
         return build_collection_codec(_COLLECTIONS[kind], inner(arguments[0] if arguments else Any))
-    if kind in (dict, abc.Mapping, abc.MutableMapping):
-        return build_mapping_codec(*map(inner, arguments or (Any, Any)))
+    if kind in (dict, frozendict, abc.Mapping, abc.MutableMapping):
+        keys, values = map(inner, arguments or (Any, Any))
+        return build_mapping_codec(keys, values, is_frozen=kind is frozendict)
     # Unwrap a NewType, or an alias that a `type` statement has defined.
     for alias in ("__supertype__", "__value__"):
         if hasattr(hint, alias):
@@ -101,7 +112,9 @@ def _build_class_codec(hint: Any, inner: Callable[[Any], Codec]) -> Codec:
         required = [
             key for key, one in hints.items() if _is_required(one, key in hint.__required_keys__)
         ]
-        return build_record_codec({key: inner(one) for key, one in hints.items()}, required)
+        extra = _find_extra_items(hint)
+        others = None if extra in (NoExtraItems, Never) else inner(extra)
+        return build_record_codec({key: inner(one) for key, one in hints.items()}, required, others)
     if isinstance(hint, type) and issubclass(hint, tuple) and hasattr(hint, "_fields"):
         hints = resolve_annotations(hint)
         items = [inner(hints.get(name, Any)) for name in hint._fields]
@@ -117,6 +130,19 @@ def _build_class_codec(hint: Any, inner: Callable[[Any], Codec]) -> Codec:
         return build_dataclass_codec(hint, list(members), build_record_codec(members, required))
     fix = "pass its primary key" if hasattr(hint, "_meta") else "use a dataclass, or plain values"
     raise TypeError(f"JSON cannot carry {getattr(hint, '__name__', hint)}: {fix}")
+
+
+def _find_extra_items(record: Any) -> Any:
+    """Returns the type of a TypedDict's further items, which it may inherit, or NoExtraItems."""
+    if getattr(record, "__closed__", None):
+        return NoExtraItems
+    own = getattr(record, "__extra_items__", NoExtraItems)
+    # typing_extensions may have a sentinel of its own.
+    if not repr(own).endswith("NoExtraItems"):
+        return resolve_hint(own, record)
+    bases = (get_origin(base) or base for base in getattr(record, "__orig_bases__", ()))
+    inherited = map(_find_extra_items, bases)
+    return next((one for one in inherited if one is not NoExtraItems), NoExtraItems)
 
 
 def _is_required(hint: Any, by_default: bool) -> bool:

@@ -64,8 +64,8 @@ def build_tuple_codec(items: Sequence[Codec], build: Callable[[Any], Any] = tupl
     )
 
 
-def build_mapping_codec(keys: Codec, values: Codec) -> Codec:
-    """Builds the codec of a dict.
+def build_mapping_codec(keys: Codec, values: Codec, *, is_frozen: bool = False) -> Codec:
+    """Builds the codec of a dict, or of a frozendict.
 
     The dict becomes an object if its keys can be told from their text. Otherwise, as for the keys
     1 and "1", it becomes a tagged list of pairs.
@@ -115,6 +115,8 @@ def build_mapping_codec(keys: Codec, values: Codec) -> Codec:
             return {"type": "object"}
         return {"type": "object", "additionalProperties": values.describe(defs)}
 
+    if is_frozen:
+        return Codec(dump, lambda data, path: frozendict(load(data, path)), describe)
     return Codec(dump, load, describe)
 
 
@@ -208,6 +210,8 @@ def _as_hashable(load: Load) -> Load:
     def freeze(value: Any) -> Any:
         if type(value) in (list, tuple):
             return tuple(map(freeze, value))
+        if type(value) is dict:
+            return frozendict({key: freeze(one) for key, one in value.items()})
         return frozenset(value) if isinstance(value, set) else value
 
     def load_hashable(data: Any, path: str) -> Any:
