@@ -320,9 +320,9 @@ export interface TaskChanges extends TargetInput {
   /** Default: by the form of `payload`. */
   readonly contentType?: string
   /**
-   * When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
-   * neither this nor `delayMs` is set. The time is rounded up to a millisecond, so that the task is
-   * never early.
+   * When the task is due, from the year 2000 to 10 years ahead. It is due now if this is in the
+   * past, or if neither this nor `delayMs` is set. The time is rounded up to a millisecond, so that
+   * the task is never early.
    */
   readonly at?: TimeInput
   /**
@@ -1962,9 +1962,9 @@ export interface Task extends Target {
    */
   readonly contentType: string
   /**
-   * When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
-   * neither this nor `delay` is set. The time is rounded up to a millisecond, so that the task is
-   * never early.
+   * When the task is due, from the year 2000 to 10 years ahead. It is due now if this is in the
+   * past, or if neither this nor `delay` is set. The time is rounded up to a millisecond, so that
+   * the task is never early.
    */
   readonly scheduleTime: Date | undefined
   /**

@@ -25,9 +25,9 @@ type Task struct {
 	Payload []byte
 	// Empty: application/json if the payload is JSON, otherwise application/octet-stream.
 	ContentType string
-	// When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
-	// neither this nor Delay is set. The time is rounded up to a millisecond, so that the task is
-	// never early.
+	// When the task is due, from the year 2000 to 10 years ahead. It is due now if this is in the
+	// past, or if neither this nor Delay is set. The time is rounded up to a millisecond, so that
+	// the task is never early.
 	ScheduleTime time.Time
 	// Instead of ScheduleTime: this long after a node has taken the request. Give it a unit, as in
 	// 3600 * time.Second.

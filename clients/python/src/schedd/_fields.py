@@ -66,9 +66,9 @@ class TaskChanges(TypedDict, total=False):
     """Media type of the payload. The default is `application/json` if the payload is JSON. At most
     255 characters."""
     at: datetime | None
-    """When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
-    neither this nor `delay` is set. The time is rounded up to a millisecond, so that the task is
-    never early."""
+    """When the task is due, from the year 2000 to 10 years ahead. It is due now if this is in the
+    past, or if neither this nor `delay` is set. The time is rounded up to a millisecond, so that
+    the task is never early."""
     priority: int
     """The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
     urgent. It rises slowly while the task waits, so that no task starves."""

@@ -654,9 +654,9 @@ class Task:
     """Media type of the payload. The default is `application/json` if the payload is JSON. At most
     255 characters."""
     schedule_time: datetime | None = None
-    """When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
-    neither this nor `delay` is set. The time is rounded up to a millisecond, so that the task is
-    never early."""
+    """When the task is due, from the year 2000 to 10 years ahead. It is due now if this is in the
+    past, or if neither this nor `delay` is set. The time is rounded up to a millisecond, so that
+    the task is never early."""
     delay: timedelta | None = None
     """Makes the task due this long after the server receives the request, instead of at
     `schedule_time`. 0 to 10 years."""
