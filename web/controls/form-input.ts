@@ -53,6 +53,13 @@ export function parseNumberField(field: string, text = ''): number | undefined {
   throw new FieldError(field, `"${text}" is not a number.`)
 }
 
+/** Parses a limit. The server may take a 0 for "not set", and would then remove the limit. */
+export function parseLimitField(field: string, text = ''): number | undefined {
+  const limit = parseNumberField(field, text)
+  if (limit === 0) throw new FieldError(field, 'Write more than 0, or leave it empty.')
+  return limit
+}
+
 /**
  * Decodes a payload to its exact text, without indenting JSON. Returns undefined for binary data.
  */

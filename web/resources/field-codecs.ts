@@ -21,6 +21,7 @@ export function chooseCodec(field: ListedField): Codec {
   const { type, isList, empty, file, helpOfNo } = field
   if (file !== undefined) return fromFile(file)
   if (helpOfNo !== undefined) return codecs.flag
+  if (field.isLimit) return codecs.limit
   const one = type === 'enum' ? enumCodec(field) : (byType[type] ?? plain)
   if (isList) return createListCodec(one, type === 'Duration')
   return empty === undefined ? one : { ...one, unset: codecs.text.unset }

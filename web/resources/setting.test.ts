@@ -48,7 +48,7 @@ test('an emptied field is unset by the command', () => {
       ...before,
       ...more,
     })
-  assert.deepEqual(optionsFor({ 'limit.rate': '', tls: '' }), { rate: 0, 'no-tls': true })
+  assert.deepEqual(optionsFor({ 'limit.rate': '', tls: '' }), { clear: 'rate', 'no-tls': true })
   assert.deepEqual(optionsFor({ 'limit.age': '' }), { clear: 'age' })
 })
 

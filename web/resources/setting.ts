@@ -3,6 +3,7 @@
 // values, because the server does that and reports errors by field.
 
 import type { Field, Values } from '../controls/form-fields.ts'
+import { parseLimitField } from '../controls/form-input.ts'
 import type { CommandOptions } from '../text/schedctl.ts'
 
 /** A field whose name is its path in the resource, such as `rateLimit.maxBurstSize`. */
@@ -57,7 +58,8 @@ const text: Codec = { show: asGiven, read: asGiven, unset: toEmpty }
 export const codecs = {
   text,
   /** Numbers are sent as text. The server parses them and reports any error. */
-  number: { show: String, read: asGiven, unset: (option) => ({ [option]: 0 }) },
+  number: { show: String, read: asGiven },
+  limit: { show: String, read: (typed, { name }) => parseLimitField(name, typed) },
   duration: { show: durationText, read: asGiven },
   list: { show: (items: string[]) => items.join(', '), read: splitItems, words: splitItems },
   flag: {

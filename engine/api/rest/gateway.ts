@@ -30,6 +30,7 @@ import { refuseEmptyFilter } from './empty-filter.ts'
 import { openApiDocument, openApiPath } from './openapi.ts'
 import { errorAnswer, type HttpAnswer } from './rest-error.ts'
 import type { RouteMatch, Routes } from './routes.ts'
+import { refuseZeroLimits } from './zero-limits.ts'
 
 /**
  * A request that has waited longer for its turn is refused unread. That drains a long line quickly,
@@ -161,6 +162,7 @@ export class RestGateway {
       }
       if (propertiesOf(route.method).effect === 'bulkChange') refuseEmptyFilter(route.request, json)
       const message = fromJson(route.request, json, { refuseWords: true })
+      if (route.hasBody) refuseZeroLimits(route.request, json)
       return noteSentZeros(route.request, json, message)
     } catch (error) {
       const violations = error instanceof JsonProblems ? error.problems : []

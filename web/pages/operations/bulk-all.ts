@@ -170,7 +170,7 @@ function buildConfirmationForm(
   const perSecond = String(all.perSecond ?? '')
   const send = async (values: Values, requestId: string): Promise<string> => {
     const options = {
-      maxPerSecond: parseNumberField('rate', values['rate']) ?? 0,
+      maxPerSecond: parseNumberField('rate', values['rate']),
       maxAffected: String(parseBound(values)),
       reason: values['reason'],
       requestId,

@@ -27,13 +27,19 @@ import { type Queue, queueKind } from './queue-kind.ts'
 type Key = Message<'Key'>
 
 const number = { codec: codecs.number, isHalf: true }
+const limitField = { ...number, codec: codecs.limit }
 const settings = [
-  { name: 'limit.maxDispatchesPerSecond', label: 'Starts per second', option: 'rate', ...number },
+  {
+    name: 'limit.maxDispatchesPerSecond',
+    label: 'Starts per second',
+    option: 'rate',
+    ...limitField,
+  },
   {
     name: 'limit.maxConcurrentDispatches',
     label: 'Tasks at a time',
     option: 'concurrency',
-    ...number,
+    ...limitField,
   },
   { name: 'limit.maxBurstSize', label: 'Largest burst', option: 'burst', ...number },
   { name: 'weight', label: 'Weight among keys', option: 'weight', hint: '1 to 100', ...number },

@@ -28,7 +28,7 @@ import type { PageProps } from '#web/api/session'
 import type { Column } from '#web/elements/table'
 import { noteLine } from '../tasks/parts/cells.ts'
 import { FieldError } from '#web/controls/field-error'
-import { parseNumberField } from '#web/controls/form-input'
+import { parseLimitField, parseNumberField } from '#web/controls/form-input'
 import { plural } from '#web/text/wording'
 
 type Receiver = Message<'Receiver'>
@@ -240,8 +240,8 @@ function limitForm(
       }),
     async send(values, requestId) {
       const next = {
-        maxDispatchesPerSecond: parseNumberField('rate', values['rate']),
-        maxConcurrentDispatches: parseNumberField('concurrency', values['concurrency']),
+        maxDispatchesPerSecond: parseLimitField('rate', values['rate']),
+        maxConcurrentDispatches: parseLimitField('concurrency', values['concurrency']),
         maxBurstSize: parseNumberField('burst', values['burst']),
       }
       const request = {

@@ -120,7 +120,7 @@ function backfillRequest(values: Values, timeZone: string | undefined) {
     startTime: parseScheduleTime(values['from'] ?? '', from, timeZone),
     endTime: parseScheduleTime(values['until'] ?? '', until, timeZone),
     overlapPolicy: enumName(overlap, values['overlap'] ?? ''),
-    maxPerSecond: values['rate']?.trim() || 0,
+    maxPerSecond: values['rate']?.trim() || undefined,
     force: values['force'] === 'true' || undefined,
   }
 }
