@@ -42,6 +42,10 @@ PLAIN = {
     "google.rpc.Status": ("SchedulerError", "None"),
 }
 
+# The fields that refuse 0, and whose default is therefore the zero of `_zero_limits.py`.
+LIMITS = ["max_attempts", "max_dispatches_per_second", "max_concurrent_dispatches"]
+LIMITS += ["max_runs", "max_concurrent_runs", "max_catchup_runs"]
+
 # The messages that carry content, and the field that holds it.
 CONTENT = {"Task": "payload", "TaskTemplate": "payload", "TaskResult": "data"}
 
@@ -55,6 +59,8 @@ from typing import Annotated, Any, Literal, TypedDict
 from schedd._content import decode_content
 from schedd._errors import SchedulerError
 from schedd._policy import Policy as _Policy
+from schedd._zero_limits import UNSET_FLOAT as _UNSET_FLOAT
+from schedd._zero_limits import UNSET_INT as _UNSET_INT
 '''
 
 DECODED = '''
@@ -86,6 +92,7 @@ API_NAMES = {
 WIDER = {
     "payload": "object",
     "task_id": "str | None",
+    "max_runs": "int | None",
     "cron": "Sequence[str] | str",
     "rrule": "Sequence[str] | str",
     "every": "Sequence[models.IntervalSpec] | models.IntervalSpec | timedelta",
@@ -219,6 +226,8 @@ class Models:
         for json_name in keep_field_order(name, list(fields)):
             attribute = to_attribute_name(json_name)
             hint, default = self.hint_and_default(fields[json_name])
+            if attribute in LIMITS:
+                default = f"_UNSET_{hint.upper()}"
             if not is_filter:
                 hint = f"{hint} | None = None" if default == "None" else f"{hint} = {default}"
             text += f"    {attribute}: {hint}\n{self.docstring(f'{name}.{json_name}')}"

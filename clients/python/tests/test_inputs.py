@@ -1,5 +1,6 @@
 """If this breaks, a mistake in a call changes a task's meaning instead of being refused."""
 
+import copy
 import os
 import pickle
 import random
@@ -13,14 +14,22 @@ from typing import Any
 
 from schedd import App, Client, SchedulerError, TlsFiles, Worker
 from schedd._content import RESULT_BYTES_MAX, encode_result
-from schedd._inputs import build_update_mask, encode_queue
+from schedd._inputs import build_update_mask, encode_queue, encode_schedule
 from schedd._wire import decode, encode
-from schedd.models import DeadLetterPolicy, RateLimit, RetryPolicy, RetryRule, Task
+from schedd.models import DeadLetterPolicy, RateLimit, RetryPolicy, RetryRule, Schedule, Task
 
 SEED = int(os.environ.get("SEED", "1"))
 
 
 class RefusalTest(unittest.TestCase):
+    def test_the_zeros_that_were_read_can_be_written_back(self) -> None:
+        read = copy.deepcopy(decode(RateLimit, {"maxBurstSize": 3}))
+        queue = encode_queue({"rate_limit": replace(read, max_concurrent_dispatches=2)})
+        self.assertEqual(queue, {"rateLimit": {"maxBurstSize": 3, "maxConcurrentDispatches": 2}})
+        self.assertIn("rateLimit.maxDispatchesPerSecond", build_update_mask(queue))
+        schedule = decode(Schedule, {})
+        self.assertEqual(encode_schedule({"max_runs": schedule.max_runs}), {"maxRuns": None})
+
     def test_each_mistake_names_its_field_before_anything_is_sent(self) -> None:
         # A call that got past its checks would fail with CLOSED.
         client: Any = Client("127.0.0.1:1")
@@ -49,7 +58,14 @@ class RefusalTest(unittest.TestCase):
             "changes: give at least one": lambda: client.tasks.update("a"),
             "label_selector: is empty": lambda: client.dead_letters.purge(label_selector=None),
             "queues: is empty": lambda: client.dead_letters.redrive_all(queues=[]),
-            "max_affected: is 0": lambda: client.dead_letters.purge(max_affected=0),
+            "max_affected: must not be 0": lambda: client.dead_letters.purge(max_affected=0),
+            "per_second: must not be 0": lambda: client.dead_letters.redrive_all(per_second=0),
+            "retry.max_attempts: must not be 0": lambda: create(retry=RetryPolicy(max_attempts=0)),
+            "max_runs: must not be 0": lambda: client.schedules.update("a", max_runs=0),
+            "rate_limit.max_concurrent_dispatches: must not be 0": lambda: client.queues.update(
+                "a", rate_limit=replace(RateLimit(5.0), max_concurrent_dispatches=0)
+            ),
+            "schedule_time: .*did you mean at": lambda: create(worker="a", schedule_time=naive),
             "task.delay: is not a field": lambda: client.schedules.create(task={"delay": 1}),
             "every: must be a timedelta": lambda: client.schedules.create(every=60),
             "timeout: must be a timedelta": lambda: client.with_options(timeout=5),
@@ -120,7 +136,8 @@ class ValueTest(unittest.TestCase):
         for one in (policy, pickle.loads(pickle.dumps(policy))):
             mask = build_update_mask(encode_queue({"dead_letter_policy": one}))
             self.assertEqual(mask, "deadLetterPolicy.disabled,deadLetterPolicy.maxCount")
-        limits = {"rate_limit": RateLimit(0), "default_key_limit": RateLimit()}
+        no_limit: Any = None
+        limits = {"rate_limit": RateLimit(no_limit), "default_key_limit": RateLimit()}
         mask = build_update_mask(encode_queue(limits))
         self.assertEqual(mask, "rateLimit.maxDispatchesPerSecond,defaultKeyLimit")
 

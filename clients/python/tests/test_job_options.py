@@ -75,8 +75,8 @@ class DialectTest(unittest.TestCase):
 
     def test_mistakes_are_refused_by_name(self) -> None:
         cases: list[tuple[dict[str, Any], str]] = [
-            ({"retry": Retry(attempts=0), "strict": True}, "retry.attempts: 0 is ambiguous"),
-            ({"retry": {"attempts": 0}, "strict": True}, "retry.attempts: 0 is ambiguous"),
+            ({"retry": Retry(attempts=0)}, "retry.attempts: must not be 0"),
+            ({"retry": {"attempts": 0}}, "retry.attempts: must not be 0"),
             ({"retry": {"atempts": 2}}, "retry.atempts: .*did you mean attempts"),
             ({"retry_on": ["OSError"]}, "retry_on: give classes"),
             ({"every": "1m", "overlap_policy": "bufer"}, "overlap_policy: .*buffer-one"),

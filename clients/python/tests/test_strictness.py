@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID, uuid4
 
-from schedd import App, Job, Retry, SchedulerError
+from schedd import App, Job, SchedulerError
 
 
 @dataclass
@@ -46,14 +46,6 @@ class StrictnessTest(unittest.TestCase):
         self.assert_warns(Stamped | None, Stamped("a"), {"name": "a"}, "value.stamp")
         self.assert_warns(set[int] | list[int], [2, 1], [2, 1], "value")
         self.assert_warns(Any, deep, deep, "arguments")
-
-    def test_zero_attempts_are_left_to_the_queue(self) -> None:
-        job = define(int)
-        with self.assertLogs("schedd.app") as logs:
-            calls = [job.using(retry=Retry(attempts=0)).prepare(1) for _ in range(2)]
-        self.assertEqual(calls[0].fields, job.using(retry=Retry()).prepare(1).fields)
-        (warning,) = logs.output
-        self.assertIn("the job take: retry.attempts: 0 is ambiguous", warning)
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs Pydantic")
     def test_models_that_arrive_changed(self) -> None:

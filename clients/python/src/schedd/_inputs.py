@@ -26,6 +26,7 @@ from schedd._wire import (
     resolve_hints,
     to_json_name,
 )
+from schedd._zero_limits import check_limit
 
 _JSON_SCALAR = re.compile(r'-?\d+(\.\d+)?([eE][+-]?\d+)?|true|false|null|".*"')
 
@@ -211,7 +212,9 @@ def encode_bulk_filter(shape: type, fields: Mapping[str, Any]) -> Json:
 def _encode_keywords(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Json:
     hints = resolve_hints(shape)
     return {
-        to_json_name(API_NAMES.get(key, key)): encode(hints[key], one, prefix + key)
+        to_json_name(API_NAMES.get(key, key)): encode(
+            hints[key], check_limit(key, one, prefix), prefix + key
+        )
         for key, one in fields.items()
     }
 

@@ -15,7 +15,9 @@ from decimal import Context, Decimal
 from typing import Annotated, Any, Union, cast, get_args, get_origin, get_type_hints
 
 from schedd._errors import SchedulerError, invalid_argument, parse_status
+from schedd._fields import API_NAMES
 from schedd._policy import Policy, PolicyJson
+from schedd._zero_limits import check_limit
 
 Json = dict[str, Any]
 
@@ -60,7 +62,8 @@ def check_names(shape: type, values: Mapping[str, object], prefix: str = "") -> 
     known = resolve_hints(shape)
     for key in values:
         if key not in known:
-            close = difflib.get_close_matches(str(key), known, n=1)
+            own = [name for name in known if API_NAMES.get(name) == key]
+            close = own or difflib.get_close_matches(str(key), known, n=1)
             fix = f"did you mean {close[0]}?" if close else f"there are {', '.join(known)}"
             raise invalid_argument(f"{prefix}{key}", f"is not a field; {fix}")
 
@@ -81,6 +84,8 @@ def _encode_dataclass(shape: Any, value: object, name: str) -> Json:
     if not isinstance(value, shape):
         raise _wrong_type(name, f"a {shape.__name__}", value)
     unset = vars(shape())
+    for key in unset:
+        check_limit(key, getattr(value, key), f"{name}.")
     given = {key: getattr(value, key) for key in unset if getattr(value, key) != unset[key]}
     json = encode_fields(shape, given, f"{name}.")
     if not isinstance(value, Policy):

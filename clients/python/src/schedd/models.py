@@ -9,6 +9,8 @@ from typing import Annotated, Any, Literal, TypedDict
 from schedd._content import decode_content
 from schedd._errors import SchedulerError
 from schedd._policy import Policy as _Policy
+from schedd._zero_limits import UNSET_FLOAT as _UNSET_FLOAT
+from schedd._zero_limits import UNSET_INT as _UNSET_INT
 
 
 HttpMethod = Annotated[Literal[
@@ -212,7 +214,7 @@ class RetryPolicy(_Policy):
     """When and how often a failed attempt is retried. The task fails as soon as it reaches either
     `max_attempts` or `max_age`."""
 
-    max_attempts: int = 0
+    max_attempts: int = _UNSET_INT
     """The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
     the value is inherited, and by default only `max_age` limits the attempts. -1 means no limit,
     and requires `max_age`."""
@@ -984,7 +986,7 @@ class CatchupPolicy(_Policy):
     the runs' start deadline plus jitter. Otherwise the default is 1 day. A window of exactly 1 day
     extends to the next occurrence if that is later, so a monthly run survives an outage of two
     days."""
-    max_catchup_runs: int = 0
+    max_catchup_runs: int = _UNSET_INT
     """With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
     The default is 10,000, which is also the limit."""
     misfire_grace: timedelta | None = None
@@ -1144,7 +1146,7 @@ class Schedule:
     """The task that each run creates."""
     overlap_policy: OverlapPolicy = "UNSPECIFIED"
     """What happens to an occurrence while earlier runs are unfinished. The default is SKIP."""
-    max_concurrent_runs: int = 0
+    max_concurrent_runs: int = _UNSET_INT
     """How many runs may be unfinished at the same time before the overlap policy applies. The
     default is 1. At most 1000."""
     buffer_limit: int = 0
@@ -1155,7 +1157,7 @@ class Schedule:
     pause)."""
     jitter: Jitter | None = None
     """Moves each run within a window; the nominal time stays. The default is the queue's."""
-    max_runs: int = 0
+    max_runs: int = _UNSET_INT
     """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
     means no bound."""
     pause_policy: PausePolicy | None = None
@@ -1213,13 +1215,13 @@ class Schedule:
 class RateLimit(_Policy):
     """How fast the tasks of a queue or of a key may start, in the whole cluster."""
 
-    max_dispatches_per_second: float = 0.0
+    max_dispatches_per_second: float = _UNSET_FLOAT
     """How many attempts may start per second, up to 1,000,000. 0 means no limit. Fractions are
     stored with three decimal places, so 0.5 starts one attempt every two seconds."""
     max_burst_size: int = 0
     """How many attempts may start at once after an idle time: the size of the token bucket. 0 means
     one second's worth, but at least 1. It is never less than a tenth of a second's worth."""
-    max_concurrent_dispatches: int = 0
+    max_concurrent_dispatches: int = _UNSET_INT
     """The maximum number of attempts in flight at the same time. 0 means no limit."""
 
 

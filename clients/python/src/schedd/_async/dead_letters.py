@@ -5,11 +5,12 @@ from datetime import datetime, timedelta
 from typing import Unpack
 
 from schedd._async.calls import AsyncCalls, new_request_id, split_into_polls, view
-from schedd._errors import SchedulerError, invalid_argument
+from schedd._errors import SchedulerError
 from schedd._fields import Overrides
 from schedd._inputs import encode_bulk_filter, encode_filter, encode_overrides
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode
+from schedd._zero_limits import check_limit
 from schedd.models import DeadLetter, Operation, RetryPolicy, Task, TaskFilter
 
 
@@ -178,8 +179,8 @@ def _encode_policy(attempt_timeout: timedelta | None, retry: RetryPolicy | None)
 async def _start_operation(
     calls: AsyncCalls, path: str, where: TaskFilter, body: Json, request_id: str | None
 ) -> Operation:
-    if body["options"]["maxAffected"] == 0:
-        raise invalid_argument("max_affected", "is 0, which is no limit: give 1 or more")
+    check_limit("max_affected", body["options"]["maxAffected"])
+    check_limit("per_second", body["options"].get("maxPerSecond"))
     request_id = request_id or new_request_id()
     options = {**body["options"], "requestId": request_id}
     body = {**body, "filter": encode_bulk_filter(TaskFilter, where), "options": options}

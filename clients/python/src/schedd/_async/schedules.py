@@ -8,7 +8,7 @@ from typing import Unpack
 from schedd._async.batches import AsyncBatches
 from schedd._async.calls import AsyncCalls, new_request_id, view
 from schedd._batch import build_schedule_items
-from schedd._errors import SchedulerError, invalid_argument
+from schedd._errors import SchedulerError
 from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
 from schedd._inputs import (
     build_update_mask,
@@ -22,6 +22,7 @@ from schedd._inputs import (
 from schedd._results import CreatedSchedule, ScheduleBatchResult
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode, encode_fields
+from schedd._zero_limits import check_limit
 from schedd.models import (
     Explanation,
     MatchingTime,
@@ -204,8 +205,6 @@ class AsyncSchedules:
         If it cannot tell whether a time has run, the call or its operation fails with
         `BACKFILL_REFUSED` before anything runs. With `force`, such times run too.
         """
-        if max_affected == 0:
-            raise invalid_argument("max_affected", "is 0: give 1 or more")
         body = {
             "startTime": encode(datetime, from_, "from_"),
             "endTime": encode(datetime, until, "until"),
@@ -213,8 +212,8 @@ class AsyncSchedules:
             "dryRun": dry_run,
             "overlapPolicy": encode(OverlapPolicy, overlap_policy, "overlap_policy"),
             "newestFirst": newest_first,
-            "maxAffected": max_affected,
-            "maxPerSecond": per_second,
+            "maxAffected": check_limit("max_affected", max_affected),
+            "maxPerSecond": check_limit("per_second", per_second),
             "overrides": encode_overrides(overrides),
         }
         answer = await self._post_action(schedule_id, "backfill", body, request_id)

@@ -36,7 +36,7 @@ def _convert(hint: Any, value: Any, name: str) -> Any:
     if origin is Sequence and isinstance(value, (list, tuple)):
         return [_convert(arguments[0], one, f"{name}[{at}]") for at, one in enumerate(value)]
     if hint is models.RetryPolicy and not isinstance(value, (hint, type(None))):
-        value = to_retry_policy(_read_retry(value, name))
+        value = to_retry_policy(_read_retry(value, name), name)
     if hint in MAIN_FIELDS and isinstance(value, (str, timedelta)):
         value = {MAIN_FIELDS[hint]: value}
     if isinstance(hint, type) and dataclasses.is_dataclass(hint):

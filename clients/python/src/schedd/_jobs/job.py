@@ -41,7 +41,6 @@ from schedd._jobs.options import (
     to_task_fields,
 )
 from schedd._jobs.producer import JobCall, NewJob, Producer
-from schedd._jobs.retry import ZERO_ATTEMPTS_ADVICE, has_zero_attempts
 from schedd._jobs.signature import JSON, Signature
 from schedd._sync.handles import Handle
 from schedd._sync.job_schedules import JobSchedules
@@ -334,9 +333,6 @@ class Job[**P, R]:
     def _merge_options(self, options: Mapping[str, Any]) -> None:
         for key in options.keys() & {"task_id", "delay", "at", "dedupe"}:
             self._refuse_digest(f"take the option {key}")
-        if has_zero_attempts(options.get("retry")):
-            strictness = self._definition.signature.strictness
-            strictness.warn_or_refuse("ZERO_ATTEMPTS", "retry.attempts", ZERO_ATTEMPTS_ADVICE)
         merged = {**self._options, **options}
         if "labels" in self._options and "labels" in options:
             merged["labels"] = {**self._options["labels"], **options["labels"]}

@@ -17,7 +17,6 @@ from schedd._inputs import encode_queue, is_date
 from schedd._jobs.dialect import convert_fields
 from schedd._jobs.generated_options import DURATIONS, CallOnlyOptions, ScheduleOptions, TaskOptions
 from schedd._jobs.middleware import RetryOn
-from schedd._jobs.retry import ZERO_ATTEMPTS_ADVICE, has_zero_attempts
 from schedd._wire import encode
 
 
@@ -143,8 +142,6 @@ def to_task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
 def to_queue_fields(name: str, options: Mapping[str, Any]) -> QueueFields:
     """Converts the settings of one of an application's queues."""
     fields = dict(options)
-    if has_zero_attempts(fields.get("retry")):
-        raise invalid_argument(f"queues.{name}.retry.attempts", ZERO_ATTEMPTS_ADVICE)
     if "timeout" in fields:
         if "attempt_timeout" in fields:
             raise invalid_argument(f"queues.{name}.timeout", "is the same as attempt_timeout")

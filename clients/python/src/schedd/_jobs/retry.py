@@ -7,10 +7,7 @@ from typing import Any, cast
 from schedd import models
 from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
-
-ZERO_ATTEMPTS_ADVICE = (
-    '0 is ambiguous, as it means "not set": give 1 for no retries, or -1 with max_age for no limit'
-)
+from schedd._zero_limits import UNSET_INT, check_limit
 
 
 @dataclass(frozen=True)
@@ -31,12 +28,7 @@ class Retry:
     """The server's rules for failures, as in `{"kinds": ["timeout"], "action": "fail"}`."""
 
 
-def has_zero_attempts(retry: object) -> bool:
-    fields = vars(retry) if isinstance(retry, Retry) else retry
-    return isinstance(fields, Mapping) and fields.get("attempts") == 0
-
-
-def to_retry_policy(retry: Retry) -> models.RetryPolicy:
+def to_retry_policy(retry: Retry, name: str = "retry") -> models.RetryPolicy:
     """Converts the options. The rules are left as they were written, for `dialect.py`."""
     if isinstance(retry.after, str):
         raise invalid_argument("retry.after", f'give a list, as in ["{retry.after}"]')
@@ -45,8 +37,10 @@ def to_retry_policy(retry: Retry) -> models.RetryPolicy:
         for key in ("min_backoff", "max_backoff", "max_age")
         if getattr(retry, key) is not None
     }
+    has_no_retries = retry.after is not None and not retry.after
+    attempts = check_limit("attempts", retry.attempts, f"{name}.")
     return models.RetryPolicy(
-        max_attempts=retry.attempts or int(retry.after is not None and not retry.after),
+        max_attempts=attempts or (1 if has_no_retries else UNSET_INT),
         waits=[
             parse_duration(one, f"retry.after[{at}]") for at, one in enumerate(retry.after or ())
         ],
