@@ -103,6 +103,19 @@ import {
   wireEnums,
   wireTime,
 } from './base/wire-values.ts'
+import { checkOptions, onlyNames, toggle } from './base/option-names.ts'
+import { elsewhere } from './base/shape.ts'
+import {
+  callFields,
+  changeFields,
+  listTasksFields,
+  namespaceFields,
+  pageFields,
+  policyFields,
+  readFields,
+  redriveFields,
+} from './calls/call-fields.ts'
+import { historyQueryFields, taskFilterFields } from './generated/names.ts'
 
 /**
  * Talks to a schedd cluster. One is enough for a process; it keeps one connection per node. Every
@@ -191,12 +204,14 @@ export class SchedulerClient {
    * The task that it returns has no payload, metadata or headers; `getTask` has them.
    */
   async createTask(input: TaskInput, options?: CallOptions): Promise<Task> {
+    checkOptions(options, callFields)
     const { task } = await tracedCreate(input, (trace) => this.create(input, true, options, trace))
     return taskOf(answered(task, 'CreateTask'))
   }
 
   /** Like `createTask`, but does not return the task: the cheapest way to create one. */
   async submitTask(input: TaskInput, options?: CallOptions): Promise<SubmittedTask> {
+    checkOptions(options, callFields)
     const { taskId, existing } = await tracedCreate(input, (trace) =>
       this.create(input, false, options, trace),
     )
@@ -221,6 +236,13 @@ export class SchedulerClient {
     options: BatchCreateOptions,
     trace: TraceContext | undefined,
   ): Promise<BatchResult[]> {
+    checkOptions(options, {
+      returnTasks: toggle,
+      requestIds: elsewhere,
+      waitForQuota: toggle,
+      waitForThrottle: toggle,
+      ...callFields,
+    })
     const budget = this.calls.budget(options)
     const { requestIds, returnTasks = false, waitForQuota = true } = options
     if (requestIds !== undefined && requestIds.length !== inputs.length) {
@@ -251,12 +273,14 @@ export class SchedulerClient {
   }
 
   async getTask(taskId: string, options: ReadOptions = {}): Promise<Task> {
+    checkOptions(options, readFields)
     const request = { ...this.calls.readScope(options), taskId }
     return taskOf(await this.calls.fetch('GetTask', 'task', request, options))
   }
 
   /** Returns one page of matching tasks. Use {@link tasks} to iterate over all pages. */
   async listTasks(options: ListTasksOptions = {}): Promise<TaskPage> {
+    checkOptions(options, listTasksFields)
     const request: ListTasksRequest = {
       ...this.calls.readScope(options),
       ...pageOf(options),
@@ -281,6 +305,7 @@ export class SchedulerClient {
     changes: TaskChanges,
     options: UpdateTaskOptions = {},
   ): Promise<ChangedTask> {
+    checkOptions(options, { newIdempotencyKey: toggle, ...changeFields })
     const { newIdempotencyKey = false } = options
     const isKeyOnly = newIdempotencyKey && Object.keys(changes).length === 0
     const { task, paths } = isKeyOnly ? { task: {}, paths: [] } : wireChangesOf(changes)
@@ -298,6 +323,8 @@ export class SchedulerClient {
     when: { readonly at: TimeInput } | { readonly delayMs: number },
     options: ChangeOptions = {},
   ): Promise<ChangedTask> {
+    checkOptions(when, onlyNames('at', 'delayMs'))
+    checkOptions(options, changeFields)
     const scheduleTime = 'at' in when ? wireTime(when.at, 'at') : null
     const delay = 'delayMs' in when ? wireDuration(when.delayMs, 'delayMs') : null
     const request = { ...this.identifyTask(taskId, options), scheduleTime, delay }
@@ -309,6 +336,7 @@ export class SchedulerClient {
 
   /** Makes a pending or retrying task due now. */
   async runTask(taskId: string, options: ChangeOptions = {}): Promise<Task> {
+    checkOptions(options, changeFields)
     return taskOf(
       await this.calls.fetch('RunTask', 'task', this.identifyTask(taskId, options), options),
     )
@@ -321,6 +349,7 @@ export class SchedulerClient {
     json: string,
     options: NamespaceOptions = {},
   ): Promise<SignalOutcome> {
+    checkOptions(options, namespaceFields)
     const request = { ...this.calls.scope(options), taskId, name, value: json }
     const { outcome } = await this.calls.call('SignalTask', request, options)
     return outcome.replace('SIGNAL_OUTCOME_', '') as SignalOutcome
@@ -328,6 +357,7 @@ export class SchedulerClient {
 
   /** Restarts a FAILED task, now or at a given time, with the same id and a fresh retry budget. */
   async retryTask(taskId: string, options: RetryOptions = {}): Promise<Task> {
+    checkOptions(options, { at: elsewhere, force: toggle, ...changeFields })
     const request = {
       ...this.identifyTask(taskId, options),
       scheduleTime: wireTime(options.at, 'at'),
@@ -344,6 +374,7 @@ export class SchedulerClient {
     taskId: string,
     options: NamespaceOptions & PolicyChange & ForceOption = {},
   ): Promise<Task> {
+    checkOptions(options, { force: toggle, ...policyFields, ...namespaceFields })
     const force = options.force === true
     const request = { ...this.calls.scope(options), ...toWirePolicy(options), taskId, force }
     return taskOf(await this.calls.fetch('RerunTask', 'task', request, options))
@@ -351,6 +382,7 @@ export class SchedulerClient {
 
   /** Deletes a finished task. With `force`, an unfinished task is cancelled and deleted. */
   async deleteTask(taskId: string, options: DeleteTaskOptions = {}): Promise<void> {
+    checkOptions(options, { force: toggle, allowMissing: toggle, ...changeFields })
     const { force = false, allowMissing = false } = options
     const request = { ...this.identifyTask(taskId, options), force, allowMissing }
     await this.calls.call('DeleteTask', request, options)
@@ -358,6 +390,7 @@ export class SchedulerClient {
 
   /** Waits until the task ends or reaches one of `states`. Times out with DEADLINE_EXCEEDED. */
   async waitTask(taskId: string, options: WaitOptions = {}): Promise<Task> {
+    checkOptions(options, { ...onlyNames('states', 'timeoutMs'), ...namespaceFields })
     const states = wireEnums('TASK_STATE_', options.states)
     const request = { ...this.calls.scope(options), taskId, states }
     const limits = { timeoutMs: options.timeoutMs ?? waitMsDefault, signal: options.signal }
@@ -369,6 +402,7 @@ export class SchedulerClient {
 
   /** Returns the result of a COMPLETED task. */
   async getTaskResult(taskId: string, options: ReadOptions = {}): Promise<TaskResult> {
+    checkOptions(options, readFields)
     const request = { ...this.calls.readScope(options), taskId }
     return taskResultOf(await this.calls.fetch('GetTaskResult', 'result', request, options))
   }
@@ -391,6 +425,7 @@ export class SchedulerClient {
 
   /** Explains why the task has or has not run, and what has to happen for it to run. */
   async explainTask(taskId: string, options: NamespaceOptions = {}): Promise<Explanation[]> {
+    checkOptions(options, namespaceFields)
     const namespace = options.namespace ?? this.namespace
     const answer = await this.calls.call('ExplainTask', { namespace, taskId }, options)
     return answer.explanations.map(explanationOf)
@@ -398,6 +433,7 @@ export class SchedulerClient {
 
   /** Counts tasks by state. Very cheap if the filter has only states and queues. */
   async countTasks(options: ListTasksOptions = {}): Promise<TaskCount> {
+    checkOptions(options, listTasksFields)
     const request = { ...this.calls.readScope(options), filter: taskFilterToWire(options) }
     return toTaskCount(await this.calls.call('CountTasks', request, options))
   }
@@ -409,6 +445,7 @@ export class SchedulerClient {
   async *deadLetters(
     options: DeadLetterOptions = {},
   ): AsyncGenerator<ReturnedDeadLetter, void, undefined> {
+    checkOptions(options, { queue: elsewhere, ...taskFilterFields, ...pageFields })
     const [queueId, filter] = [options.queue ?? '', taskFilterToWire(options)]
     const request = { ...this.calls.readScope(options), ...pageOf(options), queueId, filter }
     yield* this.calls.list('ListDeadLetters', request, options, (page) =>
@@ -418,12 +455,14 @@ export class SchedulerClient {
 
   /** Returns a FAILED task together with its last attempts. */
   async getDeadLetter(taskId: string, options: ReadOptions = {}): Promise<ReturnedDeadLetter> {
+    checkOptions(options, readFields)
     const request = { ...this.calls.readScope(options), taskId }
     return deadLetterOf(await this.calls.fetch('GetDeadLetter', 'deadLetter', request, options))
   }
 
   /** Runs a dead letter again, optionally with changes. */
   async redriveDeadLetter(taskId: string, options: RedriveOptions = {}): Promise<Task> {
+    checkOptions(options, redriveFields)
     const request = {
       ...this.identifyTask(taskId, options),
       scheduleTime: wireTime(options.at, 'at'),
@@ -438,12 +477,14 @@ export class SchedulerClient {
    * aborted, and named in the result.
    */
   async cancelTask(taskId: string, options: CancelOptions = {}): Promise<ChangedTask> {
+    checkOptions(options, { reason: elsewhere, ...changeFields })
     const request = { ...this.identifyTask(taskId, options), reason: options.reason ?? '' }
     return toChangedTask(await this.calls.call('CancelTask', request, options), 'CancelTask')
   }
 
   /** Returns the task's retained attempts, oldest first. */
   async listAttempts(taskId: string, options: ReadOptions = {}): Promise<Attempt[]> {
+    checkOptions(options, readFields)
     const attempts: Attempt[] = []
     const request = { ...this.calls.readScope(options), taskId, view: 'VIEW_FULL' as const }
     const all = this.calls.list('ListAttempts', request, options, (page) => page.attempts)
@@ -453,6 +494,7 @@ export class SchedulerClient {
 
   /** Returns the steps that a job has stored, in the order in which they began. */
   async getTaskSteps(taskId: string, options: ReadOptions = {}): Promise<JobStep[]> {
+    checkOptions(options, readFields)
     const request = { ...this.calls.readScope(options), taskId, view: 'VIEW_FULL' as const }
     return (await this.calls.call('GetTaskSteps', request, options)).steps.map(jobStepOf)
   }
@@ -490,6 +532,10 @@ export class SchedulerClient {
    * when the signal aborts, or with EVENTS_GONE if the token is older than the retained events.
    */
   async *watchEvents(options: WatchOptions = {}): AsyncGenerator<EventBatch, void, undefined> {
+    checkOptions(options, {
+      ...onlyNames('namespace', 'types', 'labelSelector', 'queues', 'resumeToken', 'signal'),
+      includeTask: toggle,
+    })
     yield* watchEvents(this.cluster, this.calls.defaults, options)
   }
 
@@ -498,25 +544,29 @@ export class SchedulerClient {
    * keeps them for eight days.
    */
   async history(options: HistoryQuery & NamespaceOptions = {}): Promise<History> {
+    checkOptions(options, { ...historyQueryFields, ...namespaceFields })
     const request = { ...this.calls.scope(options), ...historyQueryToWire(options) }
     return historyOf(await this.calls.call('GetHistory', request, options))
   }
 
   async clusterStatus(options: CallOptions = {}): Promise<ClusterStatus> {
+    checkOptions(options, callFields)
     return toClusterStatus(await this.calls.call('GetClusterStatus', {}, options))
   }
 
   async shardMap(options: CallOptions = {}): Promise<ShardMap> {
+    checkOptions(options, callFields)
     return toShardMap(await this.calls.call('GetShardMap', {}, options))
   }
 
   /** Calls any API method with raw messages, with the usual routing and retries. */
-  call<M extends MethodName>(
+  async call<M extends MethodName>(
     method: M,
     request: RequestOf<M>,
     options?: CallOptions,
   ): Promise<ResponseOf<M>> {
-    return this.calls.call(method, request, options)
+    checkOptions(options, callFields)
+    return (await this.calls.call(method, request, options)) as ResponseOf<M>
   }
 
   /** Closes the connections, and ends watches. Calls in flight still complete or time out. */

@@ -244,7 +244,7 @@ test("the Node client's updates keep the other fields of a policy, and {} resets
   await queues.create({ queueId: 'q', limit: { perSecond: 5, concurrency: 3 } })
   const { limit } = await queues.update('q', { limit: { perSecond: 9 } })
   assert.partialDeepStrictEqual(limit, { perSecond: 9, concurrency: 3 })
-  assert.ok(!(await queues.update('q', { limit: {} })).limit?.concurrency)
+  assert.equal((await queues.update('q', { limit: {} })).limit?.concurrency ?? Infinity, Infinity)
   await namespaces.create('n', { quotas: { maxQueues: 9, maxSchedules: 8 } })
   const { quotas } = await namespaces.update('n', { quotas: { maxQueues: 7 } })
   assert.partialDeepStrictEqual(quotas, { maxQueues: 7, maxSchedules: 8 })
@@ -272,7 +272,7 @@ test("UPDATE-2: the zero values of a resource's own fields count as not sent", a
   const { update } = await createSchedule({ cron }, { maxRuns: 3 })
   assert.equal(Number((await update({ description, maxRuns: 0 }))['maxRuns']), 3)
   await assert.rejects(update({ maxRuns: 0 }), /names no field/)
-  assert.equal((await update({ maxRuns: 0 }, 'maxRuns'))['maxRuns'], undefined)
+  assert.equal((await update({}, 'maxRuns'))['maxRuns'], undefined)
 
   const tasks = 'namespaces/default/tasks'
   await callRest('POST', tasks, { task: { taskId: 'zeros', ...work, delay: '9000s' } })

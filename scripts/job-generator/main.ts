@@ -31,7 +31,7 @@ type Syntax = readonly [type: string, codec: string]
 
 /** The options whose type does not follow from the type of their field. */
 const specialSyntax: Readonly<Record<string, Syntax>> = {
-  attempts: ['number', 'codecs.unchanged(whole)'],
+  attempts: ['number', 'codecs.unchanged(attemptCount)'],
   atMostOnce: ['boolean', 'codecs.atMostOnce'],
   every: ['Duration', 'codecs.interval'],
   rrule: ['string', 'codecs.unchanged(text)'],
@@ -72,12 +72,14 @@ export function generateJobOptions(root: protobuf.Root): string {
   const codecCalls = body.match(/codecs\.(unchanged|nested|jitter).*/g)?.join() ?? ''
   const findUsed = (pattern: RegExp): string =>
     [...new Set(codecCalls.match(pattern))].sort().join()
+  const limitCheck = String.raw`\w+(?:Count|Runs)\b`
   const head = `// The options of jobs, and the field of a task or a schedule that each one sets.
 // Generated from proto/job-options.ts by \`npm run generate\`; do not edit.
 
 import { ${findUsed(/\bcheck[A-Z]\w*/g)} } from '../generated/checks.ts'
 import type { Catchup, RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
-import { ${findUsed(/(?<=\()(?!check)\w+/g)} } from '../base/shape.ts'
+import { ${findUsed(new RegExp(`(?<=\\()(?!check|${limitCheck})\\w+`, 'g'))} } from '../base/shape.ts'
+import { ${findUsed(new RegExp(`(?<=\\()${limitCheck}`, 'g'))} } from '../base/zero-limits.ts'
 import type { Duration } from './durations.ts'
 import type { JobStyle } from './job-style.ts'
 import * as codecs from './option-codecs.ts'`

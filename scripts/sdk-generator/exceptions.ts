@@ -33,6 +33,14 @@ const byState: Rule = {
   check: 'elsewhere',
   output: { code: 'agesOf(VALUE)' },
 }
+/** A limit that is `Infinity` in the SDK where it is 0 in the API (sdk/base/zero-limits.ts). */
+const limit = (name: string, check: string, doc: string): Rule => ({
+  name,
+  check,
+  doc: `${doc} \`Infinity\` means no limit, and 0 is refused.`,
+  input: { code: 'wireLimit(VALUE)' },
+  output: { code: 'limitOf(VALUE)' },
+})
 const payloadPrelude = 'const { payload, contentType } = payloadOf(input)'
 /** The rules for the fields that tasks and task templates share. */
 const definition: Readonly<Record<string, Rule | string>> = {
@@ -101,10 +109,18 @@ const tasks: Readonly<Record<string, View>> = {
   RetryPolicy: {
     input: 'RetryInput',
     output: 'RetryPolicyOfTask',
+    checkedBy: 'withAttempts',
     hasPaths: true,
     order:
       'maxAttempts maxAgeMs minBackoffMs maxBackoffMs backoffMultiplier jitter maxRetryAfterMs',
     fields: {
+      maxAttempts: {
+        input: {
+          doc: `The total number of attempts, including the first, so 1 means no retry. At most 1000.
+            If unset, it is inherited, and by default only \`max_age\` limits the attempts. -1 means
+            no limit, and requires \`max_age\`. 0 is refused, except in a policy that was read.`,
+        },
+      },
       rules: {
         input: { code: 'VALUE?.map((rule) => retryRuleToWire(rule, `${at}.rules`)) ?? []' },
       },
@@ -193,6 +209,16 @@ const schedules: Readonly<Record<string, View>> = {
         input: { type: 'TemplateInput' },
       },
       overlapPolicy: 'overlap',
+      maxConcurrentRuns: { check: 'concurrentRuns' },
+      maxRuns: limit(
+        'maxRuns',
+        'runLimit',
+        'Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.',
+      ),
+      remainingRuns: {
+        doc: 'The runs that are left until `max_runs`, or `Infinity` without that limit.',
+        code: 'Number(wire.maxRuns) === 0 ? Infinity : Number(VALUE)',
+      },
       catchup: { always: true, input: { code: "catchupPolicyToWire(VALUE ?? {}, 'catchup')" } },
       jitter: { ...flat, as: 'ScheduleJitter' },
       pausePolicy: flat,
@@ -244,7 +270,7 @@ const schedules: Readonly<Record<string, View>> = {
     hasPaths: true,
     fields: {
       window: always,
-      maxCatchupRuns: 'maxRuns',
+      maxCatchupRuns: { name: 'maxRuns', check: 'catchupRuns' },
       misfireGrace: { name: 'graceMs', always: true },
     },
   },
@@ -327,13 +353,23 @@ const queues: Readonly<Record<string, View>> = {
     output: 'Limit',
     hasPaths: true,
     fields: {
-      maxDispatchesPerSecond: 'perSecond',
+      maxDispatchesPerSecond: limit(
+        'perSecond',
+        'rateLimit',
+        `How many attempts may start per second, up to 1,000,000. Fractions are stored with three
+        decimal places, so 0.5 starts one attempt every two seconds.`,
+      ),
       maxBurstSize: 'burst',
-      maxConcurrentDispatches: 'concurrency',
+      maxConcurrentDispatches: limit(
+        'concurrency',
+        'concurrencyLimit',
+        'The maximum number of attempts in flight at the same time.',
+      ),
     },
   },
   RetentionPolicy: {
     input: 'Retention',
+    hasNames: true,
     output: 'Retention',
     hasPaths: true,
     fields: {
@@ -358,6 +394,7 @@ const queues: Readonly<Record<string, View>> = {
 
 const filters: Readonly<Record<string, View>> = {
   TaskFilter: {
+    hasNames: true,
     input: 'TaskFilterOptions',
     isArgument: true,
     fields: {
@@ -366,7 +403,11 @@ const filters: Readonly<Record<string, View>> = {
       minAttemptCount: 'attemptCountMin',
     },
   },
-  ScheduleFilter: { input: 'ScheduleFilterOptions', isArgument: true },
+  ScheduleFilter: {
+    hasNames: true,
+    input: 'ScheduleFilterOptions',
+    isArgument: true,
+  },
   TimeRange: { input: 'TimeRange' },
   PayloadFilter: { input: 'PayloadFilter' },
 }
@@ -395,9 +436,10 @@ const configuration: Readonly<Record<string, View>> = {
     isArgument: true,
     fields: { namespace: required, quotas: always },
   },
-  NamespaceQuotas: { input: 'Quotas', hasPaths: true },
+  NamespaceQuotas: { input: 'Quotas', hasNames: true, hasPaths: true },
   NamespaceUsage: { output: 'NamespaceUsage' },
   Calendar: {
+    hasNames: true,
     input: 'CalendarInput',
     changes: 'CalendarSettings',
     output: 'Calendar',
@@ -414,6 +456,7 @@ const configuration: Readonly<Record<string, View>> = {
   },
   Warning: { output: 'ReadWarning' },
   Connection: {
+    hasNames: true,
     input: 'ConnectionInput',
     changes: 'ConnectionSettings',
     output: 'BrokerConnection',
@@ -426,6 +469,7 @@ const configuration: Readonly<Record<string, View>> = {
     },
   },
   NotificationChannel: {
+    hasNames: true,
     input: 'ChannelInput',
     changes: 'ChannelSettings',
     output: 'ChannelFields',
@@ -447,6 +491,7 @@ const configuration: Readonly<Record<string, View>> = {
   },
   PagerDutyChannel: { fields: { routingKey: required } },
   NotificationRule: {
+    hasNames: true,
     input: 'RuleInput',
     changes: 'RuleSettings',
     output: 'NotificationRule',

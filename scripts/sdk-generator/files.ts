@@ -21,6 +21,7 @@ import {
   type Shape,
   resolveShape,
 } from './model.ts'
+import { generateNames } from './names.ts'
 import * as values from './values.ts'
 import type { View } from './view.ts'
 
@@ -45,6 +46,11 @@ export function generatedFiles(root: protobuf.Root): Map<string, string> {
       'checks',
       'Checks of the names and types of fields, for callers without a compiler.',
       keepUsedChecks(collectShapes(root, 'input', 'isChecked').flatMap(generateChecks)),
+    ],
+    [
+      'names',
+      'The names of the fields of filters, and of the inputs whose values only the server checks.',
+      generateNames(collectShapes(root, 'input', 'hasNames')),
     ],
     [
       'to-wire',
@@ -176,7 +182,8 @@ function generateChecks(shape: Shape): string[] {
   const check = (type: string, members: Member[]): string => {
     const fields = members.map((member) => `${member.name}: ${values.generateCheck(member)}`)
     const own = `shape<${type}>({\n${fields.join()}})`
-    return `export const check${type}: Check = ${shape.shorthand ? `textOr(${own})` : own}`
+    const wrapper = shape.shorthand ? 'textOr' : shape.checkedBy
+    return `export const check${type}: Check = ${wrapper ? `${wrapper}(${own})` : own}`
   }
   const members = allMembers(shape, 'input')
   const whole = check(shape.input, members)
@@ -264,8 +271,10 @@ function generateImports(body: string, types: string): string {
   const modules = {
     '../../proto/index.ts': 'export type MessageInputs export type MessageOutputs',
     '../base/field-codecs.ts': read('field-codecs.ts'),
-    '../base/shape.ts': body.includes('shape<') ? read('shape.ts') : '',
+    '../base/option-names.ts': body.includes('Fields<') ? read('option-names.ts') : '',
+    '../base/shape.ts': /shape<|Fields</.test(body) ? read('shape.ts') : '',
     '../base/wire-values.ts': read('wire-values.ts'),
+    '../base/zero-limits.ts': read('zero-limits.ts'),
     './types.ts': types,
   }
   const statements = Object.entries(modules).flatMap(([path, source]) => {

@@ -16,6 +16,7 @@ export const secretViews: Readonly<Record<string, View>> = {
     fields: { publicKey: { or: 'undefined' }, previousFingerprint: { or: 'undefined' } },
   },
   SecretCreation: {
+    hasNames: true,
     message: 'CreateWebhookSecretRequest',
     input: 'WebhookSecretInput',
     doc: 'A new secret. The one named `default` signs all webhooks that name no other.',
@@ -23,6 +24,7 @@ export const secretViews: Readonly<Record<string, View>> = {
     fields: { namespace: fromCall, requestId: fromCall },
   },
   SecretRotation: {
+    hasNames: true,
     message: 'RotateWebhookSecretRequest',
     input: 'SecretRotation',
     doc: 'How a secret is replaced. An overlap of 0 ends the old secret at once.',
@@ -30,6 +32,7 @@ export const secretViews: Readonly<Record<string, View>> = {
     fields: { namespace: fromCall, secretId: fromCall, requestId: fromCall },
   },
   Credential: {
+    hasNames: true,
     input: 'CredentialInput',
     changes: 'CredentialSettings',
     output: 'CredentialFields',

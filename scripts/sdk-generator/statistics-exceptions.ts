@@ -8,6 +8,7 @@ const omitted: Rule = { omit: true }
 
 export const statisticsViews: Readonly<Record<string, View>> = {
   HistoryQuery: {
+    hasNames: true,
     message: 'GetHistoryRequest',
     input: 'HistoryQuery',
     isArgument: true,
@@ -22,6 +23,7 @@ export const statisticsViews: Readonly<Record<string, View>> = {
   HistoryCounts: { fields: { completedCount: optional } },
   HistoryTotal: { fields: { counts: always } },
   ForecastQuery: {
+    hasNames: true,
     message: 'GetForecastRequest',
     input: 'ForecastQuery',
     isArgument: true,

@@ -17,6 +17,10 @@ export interface View {
   readonly isArgument?: true
   /** The names and types of the input's fields are checked at run time, including nested ones. */
   readonly isChecked?: true
+  /** Only the names of the input's fields are checked, including nested ones (names.ts). */
+  readonly hasNames?: true
+  /** A function of sdk/base/zero-limits.ts that extends the check of the whole input. */
+  readonly checkedBy?: string
   /** Results omit unset fields instead of setting them to undefined. */
   readonly isSparse?: true
   /** Update masks name this message's fields individually. */

@@ -5,6 +5,7 @@
 import { readChoice, quoteInput } from '../../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 import { classOf, isHolder, isPlainObject } from './json-loss.ts'
+import { adviseName } from './name-advice.ts'
 import { isTimeObject } from './wire-values.ts'
 
 /** Checks a value, and throws an error that names `field` if it is invalid. */
@@ -111,7 +112,7 @@ export function shape<T extends object>(fields: Fields<T>): Check {
       const path = field === '' ? name : `${field}.${name}`
       const check = checks.get(name)
       if (check === undefined) {
-        throw invalidArgument(path, `is not a field; these are: ${names()}`)
+        throw invalidArgument(path, `is not a field; ${adviseName(name, [...checks.keys()])}`)
       }
       if (value[name] !== undefined) check(value[name], path)
     }

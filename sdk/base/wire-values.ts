@@ -16,6 +16,7 @@ import {
   type TemporalTime,
 } from '../../proto/index.ts'
 import { invalidArgument } from './errors.ts'
+import { adviseName } from './name-advice.ts'
 
 /** A Timestamp or Duration to encode. */
 export type Span = { seconds: number; nanos: number }
@@ -173,7 +174,7 @@ export function maskOf(
 ): string[] {
   return definedKeys(settings).map((name) => {
     if (Object.hasOwn(paths, name)) return paths[name] as string
-    throw invalidArgument(name, `${refusal}; these are: ${Object.keys(paths).join(', ')}`)
+    throw invalidArgument(name, `${refusal}; ${adviseName(name, Object.keys(paths))}`)
   })
 }
 

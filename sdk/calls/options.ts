@@ -2,10 +2,11 @@
 
 import { guardCallback } from '../base/callbacks.ts'
 import { invalidArgument } from '../base/errors.ts'
-import { resolveRetryPolicy, type RetryPolicy } from './call-retry-policy.ts'
+import { defaultRetryPolicy, resolveRetryPolicy, type RetryPolicy } from './call-retry-policy.ts'
 import type { SecurityOptions } from './security.ts'
 import { elsewhere, shape } from '../base/shape.ts'
 import { createWarningEmitter, type Warning } from '../base/warnings.ts'
+import { nested, onlyNames } from '../base/option-names.ts'
 
 export interface SchedulerClientOptions extends SecurityOptions {
   /**
@@ -123,7 +124,16 @@ export function resolveClientSettings(options: SchedulerClientOptions) {
   }
 }
 
-export const securityFields = { tls: elsewhere, apiKey: elsewhere, credentials: elsewhere }
+const tlsFields = onlyNames(
+  'authority',
+  'certificate',
+  'key',
+  'authorityFile',
+  'certificateFile',
+  'keyFile',
+)
+
+export const securityFields = { tls: nested(tlsFields), apiKey: elsewhere, credentials: elsewhere }
 
 const checkNames = shape<SchedulerClientOptions>({
   ...securityFields,
@@ -132,7 +142,7 @@ const checkNames = shape<SchedulerClientOptions>({
   deadlineMs: elsewhere,
   attemptTimeoutMs: elsewhere,
   autoBatch: elsewhere,
-  batch: elsewhere,
-  retry: elsewhere,
+  batch: nested(onlyNames(...Object.keys(defaultBatchLimits))),
+  retry: nested(onlyNames(...Object.keys(defaultRetryPolicy))),
   onWarning: elsewhere,
 })

@@ -21,6 +21,9 @@ import { applyResources } from './resource-apply.ts'
 import type { Resource } from './resource-parts.ts'
 import { wireScheduleOf } from '../resources/schedule-codec.ts'
 import { shortName, wireEnums } from '../base/wire-values.ts'
+import { checkOptions, nested, onlyNames } from '../base/option-names.ts'
+import { namespaceFields } from '../calls/call-fields.ts'
+import { connectionFields } from '../generated/names.ts'
 
 export type ResourceKind = 'QUEUE' | 'SCHEDULE' | 'CALENDAR' | 'CONNECTION' | 'NAMESPACE' | 'RULE'
 
@@ -77,6 +80,7 @@ export class ConfigClient {
       readonly labelSelector?: string
     } = {},
   ): AsyncGenerator<MessageOutputs['Resource'], void, undefined> {
+    checkOptions(options, { ...onlyNames('kinds', 'labelSelector'), ...namespaceFields })
     const { labelSelector = '', namespace = this.calls.namespace } = options
     const request = { namespace, labelSelector, kinds: wireEnums('RESOURCE_KIND_', options.kinds) }
     yield* joinKeySlices(
@@ -99,6 +103,11 @@ export class ConfigClient {
     options: ApplyOptions,
     dryRun: boolean,
   ): Promise<ResourceChange[]> {
+    checkOptions(declared, {
+      ...onlyNames('namespaces', 'queues', 'calendars', 'schedules', 'rules', 'resources'),
+      connections: nested(connectionFields),
+    })
+    checkOptions(options, { ...onlyNames('prune', 'maxDeletions'), ...namespaceFields })
     const {
       namespace = this.calls.namespace,
       prune = '',

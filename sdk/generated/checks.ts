@@ -14,6 +14,14 @@ import {
   texts,
   whole,
 } from '../base/shape.ts'
+import {
+  catchupRuns,
+  concurrencyLimit,
+  concurrentRuns,
+  rateLimit,
+  runLimit,
+  withAttempts,
+} from '../base/zero-limits.ts'
 import type {
   CalendarUse,
   CallbackInput,
@@ -104,18 +112,20 @@ export const checkRetryRule: Check = shape<RetryRule>({
   backoffMs: elsewhere,
 })
 
-export const checkRetryInput: Check = shape<RetryInput>({
-  maxAttempts: whole,
-  maxAgeMs: elsewhere,
-  minBackoffMs: elsewhere,
-  maxBackoffMs: elsewhere,
-  backoffMultiplier: number,
-  jitter: number,
-  maxRetryAfterMs: elsewhere,
-  ignoreRetryAfter: flag,
-  rules: listOf(checkRetryRule),
-  waitsMs: listOf(elsewhere),
-})
+export const checkRetryInput: Check = withAttempts(
+  shape<RetryInput>({
+    maxAttempts: whole,
+    maxAgeMs: elsewhere,
+    minBackoffMs: elsewhere,
+    maxBackoffMs: elsewhere,
+    backoffMultiplier: number,
+    jitter: number,
+    maxRetryAfterMs: elsewhere,
+    ignoreRetryAfter: flag,
+    rules: listOf(checkRetryRule),
+    waitsMs: listOf(elsewhere),
+  }),
+)
 
 export const checkDedupeInput: Check = shape<DedupeInput>({
   key: text,
@@ -210,7 +220,7 @@ export const checkScheduleTimes: Check = shape<ScheduleTimes>({
 export const checkCatchup: Check = shape<Catchup>({
   mode: oneOf('SKIP', 'ONCE', 'ALL'),
   windowMs: elsewhere,
-  maxRuns: whole,
+  maxRuns: catchupRuns,
   graceMs: elsewhere,
 })
 
@@ -249,12 +259,12 @@ export const checkScheduleInput: Check = shape<ScheduleInput>({
     'TERMINATE_OTHER',
     'ALLOW_ALL',
   ),
-  maxConcurrentRuns: whole,
+  maxConcurrentRuns: concurrentRuns,
   bufferLimit: whole,
   catchup: checkCatchup,
   jitterMs: elsewhere,
   jitterMode: oneOf('STABLE', 'RANDOM'),
-  maxRuns: whole,
+  maxRuns: runLimit,
   pauseAfterFailures: whole,
   resumeAfterMs: elsewhere,
   deleteAfterMs: elsewhere,
@@ -295,12 +305,12 @@ export const checkScheduleSettings: Check = shape<ScheduleSettings>({
     'TERMINATE_OTHER',
     'ALLOW_ALL',
   ),
-  maxConcurrentRuns: whole,
+  maxConcurrentRuns: concurrentRuns,
   bufferLimit: whole,
   catchup: checkCatchup,
   jitterMs: elsewhere,
   jitterMode: oneOf('STABLE', 'RANDOM'),
-  maxRuns: whole,
+  maxRuns: runLimit,
   pauseAfterFailures: whole,
   resumeAfterMs: elsewhere,
   deleteAfterMs: elsewhere,
@@ -314,9 +324,9 @@ export const checkScheduleSettings: Check = shape<ScheduleSettings>({
 })
 
 export const checkLimit: Check = shape<Limit>({
-  perSecond: number,
+  perSecond: rateLimit,
   burst: whole,
-  concurrency: whole,
+  concurrency: concurrencyLimit,
 })
 
 export const checkRetention: Check = shape<Retention>({

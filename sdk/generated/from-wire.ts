@@ -13,6 +13,7 @@ import {
   unset,
   withoutUnset,
 } from '../base/wire-values.ts'
+import { limitOf } from '../base/zero-limits.ts'
 import type {
   Acknowledgement,
   Alert,
@@ -691,7 +692,7 @@ export function scheduleFieldsOf(wire: MessageOutputs['Schedule']): ScheduleFiel
     catchup: catchupPolicyOf(wire.catchup ?? unset('CatchupPolicy')),
     jitterMs: jitter.jitterMs,
     jitterMode: jitter.jitterMode,
-    maxRuns: Number(wire.maxRuns),
+    maxRuns: limitOf(wire.maxRuns),
     pauseAfterFailures: pausePolicy.pauseAfterFailures,
     resumeAfterMs: pausePolicy.resumeAfterMs,
     deleteAfterMs: completion.deleteAfterMs,
@@ -710,7 +711,7 @@ export function scheduleFieldsOf(wire: MessageOutputs['Schedule']): ScheduleFiel
     lastNominalTime: dateOf(wire.lastNominalTime),
     lastTaskId: wire.lastTaskId || undefined,
     lastTaskState: optionalName('TASK_STATE_', wire.lastTaskState),
-    remainingRuns: Number(wire.remainingRuns),
+    remainingRuns: Number(wire.maxRuns) === 0 ? Infinity : Number(wire.remainingRuns),
     runningTaskIds: wire.runningTaskIds,
     stats: scheduleStatsOf(wire.stats ?? unset('ScheduleStats')),
     tzdataVersion: wire.tzdataVersion,
@@ -742,9 +743,9 @@ export function scheduleExplanationOf(
 
 export function rateLimitOf(wire: MessageOutputs['RateLimit']): Limit {
   return {
-    perSecond: wire.maxDispatchesPerSecond,
+    perSecond: limitOf(wire.maxDispatchesPerSecond),
     burst: wire.maxBurstSize,
-    concurrency: wire.maxConcurrentDispatches,
+    concurrency: limitOf(wire.maxConcurrentDispatches),
   }
 }
 

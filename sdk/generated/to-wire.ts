@@ -19,6 +19,7 @@ import {
   wireTime,
   wireTimes,
 } from '../base/wire-values.ts'
+import { wireLimit } from '../base/zero-limits.ts'
 import type {
   AwsCredentialInput,
   BasicCredentialInput,
@@ -493,7 +494,7 @@ export function scheduleFieldsToWire(input: Partial<ScheduleInput>): MessageInpu
     bufferLimit: input.bufferLimit ?? 0,
     catchup: catchupPolicyToWire(input.catchup ?? {}, 'catchup'),
     jitter: scheduleJitterToWire(input),
-    maxRuns: input.maxRuns ?? 0,
+    maxRuns: wireLimit(input.maxRuns),
     pausePolicy: pausePolicyToWire(input),
     completion: input.deleteAfterMs === undefined ? null : completionPolicyToWire(input),
     retention:
@@ -543,9 +544,9 @@ export const scheduleFieldsPaths: Paths<ScheduleSettings> = {
 
 export function rateLimitToWire(input: Limit): MessageInputs['RateLimit'] {
   return {
-    maxDispatchesPerSecond: input.perSecond ?? 0,
+    maxDispatchesPerSecond: wireLimit(input.perSecond),
     maxBurstSize: input.burst ?? 0,
-    maxConcurrentDispatches: input.concurrency ?? 0,
+    maxConcurrentDispatches: wireLimit(input.concurrency),
   }
 }
 

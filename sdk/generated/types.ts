@@ -163,9 +163,9 @@ export interface RetryRule {
  */
 export interface RetryInput {
   /**
-   * The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
-   * the value is inherited, and by default only `maxAgeMs` limits the attempts. -1 means no limit,
-   * and requires `maxAgeMs`.
+   * The total number of attempts, including the first, so 1 means no retry. At most 1000. If unset,
+   * it is inherited, and by default only `maxAgeMs` limits the attempts. -1 means no limit, and
+   * requires `maxAgeMs`. 0 is refused, except in a policy that was read.
    */
   readonly maxAttempts?: number
   /**
@@ -695,8 +695,8 @@ export interface ScheduleSettings
    */
   readonly catchup?: Catchup
   /**
-   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
-   * means no bound.
+   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.
+   * `Infinity` means no limit, and 0 is refused.
    */
   readonly maxRuns?: number
   /**
@@ -728,8 +728,9 @@ export interface ScheduleInput extends ScheduleSettings {
 /** How fast the tasks of a queue or of a key may start, in the whole cluster. */
 export interface Limit {
   /**
-   * How many attempts may start per second, up to 1,000,000. 0 means no limit. Fractions are stored
-   * with three decimal places, so 0.5 starts one attempt every two seconds.
+   * How many attempts may start per second, up to 1,000,000. Fractions are stored with three
+   * decimal places, so 0.5 starts one attempt every two seconds. `Infinity` means no limit, and 0
+   * is refused.
    */
   readonly perSecond?: number
   /**
@@ -737,7 +738,10 @@ export interface Limit {
    * one second's worth, but at least 1. It is never less than a tenth of a second's worth.
    */
   readonly burst?: number
-  /** The maximum number of attempts in flight at the same time. 0 means no limit. */
+  /**
+   * The maximum number of attempts in flight at the same time. `Infinity` means no limit, and 0 is
+   * refused.
+   */
   readonly concurrency?: number
 }
 
@@ -2733,8 +2737,8 @@ export interface ScheduleFields
    */
   readonly catchup: CatchupPolicy
   /**
-   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
-   * means no bound.
+   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.
+   * `Infinity` means no limit, and 0 is refused.
    */
   readonly maxRuns: number
   /**
@@ -2767,7 +2771,7 @@ export interface ScheduleFields
   readonly lastTaskId: string | undefined
   /** The state of the newest occurrence's task. */
   readonly lastTaskState: TaskState | undefined
-  /** Runs left until `maxRuns`; 0 without a bound. */
+  /** The runs that are left until `maxRuns`, or `Infinity` without that limit. */
   readonly remainingRuns: number
   /** Tasks not terminal yet, at most 100. Only the FULL view includes this. */
   readonly runningTaskIds: readonly string[]

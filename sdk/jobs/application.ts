@@ -16,7 +16,7 @@ import { pick, withoutUnset } from '../base/wire-values.ts'
 import { type JobProcess, thisJobProcess } from '../processes/job-process.ts'
 import { readProcessSettings } from '../processes/process-options.ts'
 import type { StopOptions, WorkerSettings } from '../worker/worker-types.ts'
-import { leaseTtlMsDefault, stopMsDefault, Worker } from '../worker/worker.ts'
+import { checkStopOptions, leaseTtlMsDefault, stopMsDefault, Worker } from '../worker/worker.ts'
 import { IdleWatch } from '../worker/idle-watch.ts'
 import type { WorkerHost } from '../worker/worker-host.ts'
 import { newWorkerId } from '../worker/worker-id.ts'
@@ -345,6 +345,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const health = options.health && (await serveHealth(options.health, listPools))
     const stopped = new AbortController()
     const stop = async (own?: StopOptions): Promise<void> => {
+      checkStopOptions(own)
       const stopOptions = { ...(deadlineMs === undefined ? {} : { deadlineMs }), ...own }
       const count = countRunning(workers)
       if (count > 0 && !stopped.signal.aborted) log('INFO', describeStop(count, stopOptions))
@@ -504,7 +505,9 @@ function warnOnce(log: ApplicationLog): ServedJob['warnOnce'] {
 function convertQueues(queues: Readonly<Record<string, unknown>>): Declarable['queues'] {
   const plain = Object.entries(queues).map(([name, settings]) => {
     refuseBullmqOptions(settings, checkQueueSettings, `queues.${name}`)
-    return [name, toPlainStyle(settings, checkQueueSettings, `queues.${name}`)]
+    const converted = toPlainStyle(settings, checkQueueSettings, `queues.${name}`)
+    checkQueueSettings(converted, `queues.${name}`)
+    return [name, converted]
   })
   return Object.fromEntries(plain)
 }

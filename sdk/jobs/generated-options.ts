@@ -12,6 +12,7 @@ import {
 } from '../generated/checks.ts'
 import type { Catchup, RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
 import { elsewhere, flag, listOf, number, text, textOr, texts, whole } from '../base/shape.ts'
+import { attemptCount, catchupRuns, concurrentRuns } from '../base/zero-limits.ts'
 import type { Duration } from './durations.ts'
 import type { JobStyle } from './job-style.ts'
 import * as codecs from './option-codecs.ts'
@@ -82,7 +83,7 @@ export interface JobRetry {
 }
 
 export const retryOptions: codecs.OptionTable<JobRetry, RetryInput> = {
-  attempts: { field: 'maxAttempts', codec: codecs.unchanged(whole) },
+  attempts: { field: 'maxAttempts', codec: codecs.unchanged(attemptCount) },
   maxAge: { field: 'maxAgeMs', codec: codecs.duration },
   minBackoff: { field: 'minBackoffMs', codec: codecs.duration },
   maxBackoff: { field: 'maxBackoffMs', codec: codecs.duration },
@@ -121,7 +122,7 @@ export interface JobCatchup {
 export const catchupOptions: codecs.OptionTable<JobCatchup, Catchup> = {
   mode: { field: 'mode', codec: codecs.choice('skip', 'once', 'all') },
   window: { field: 'windowMs', codec: codecs.duration },
-  maxRuns: { field: 'maxRuns', codec: codecs.unchanged(whole) },
+  maxRuns: { field: 'maxRuns', codec: codecs.unchanged(catchupRuns) },
   grace: { field: 'graceMs', codec: codecs.duration },
 }
 
@@ -307,7 +308,7 @@ export const scheduleOptions: codecs.OptionTable<ScheduleOptions, ScheduleSettin
       'allow-all',
     ),
   },
-  maxConcurrentRuns: { field: 'maxConcurrentRuns', codec: codecs.unchanged(whole) },
+  maxConcurrentRuns: { field: 'maxConcurrentRuns', codec: codecs.unchanged(concurrentRuns) },
   bufferLimit: { field: 'bufferLimit', codec: codecs.unchanged(whole) },
   catchup: { field: 'catchup', codec: codecs.catchup(catchupOptions) },
 }

@@ -14,6 +14,7 @@ import { readResult } from './payloads.ts'
 import type { ForceOption } from '../calls/client-types.ts'
 import { runAgain } from './run-again.ts'
 import type { StandardSchema } from './standard-schema.ts'
+import { checkOptions, toggle } from '../base/option-names.ts'
 
 export interface ResultOptions {
   /**
@@ -178,7 +179,9 @@ export class JobHandle<Result = unknown> {
   }
 
   /** Restarts a failed job under the same id, with a fresh set of retries. */
-  async retry({ force = false }: ForceOption = {}): Promise<void> {
+  async retry(options: ForceOption = {}): Promise<void> {
+    checkOptions(options, { force: toggle })
+    const { force = false } = options
     const client = this.#owner.client()
     if (this.#checkJob(await client.getTask(this.id)).state === 'COMPLETED') {
       const message = `the job ${this.id} has completed: call runAgain() to repeat it as a new job`
@@ -194,7 +197,9 @@ export class JobHandle<Result = unknown> {
    * A failed member of a group or chain is restarted under its own id instead, so that the others
    * go on. If a job failed because of its members, only the failed ones are restarted.
    */
-  async runAgain({ force = false }: ForceOption = {}): Promise<JobHandle<Result>> {
+  async runAgain(options: ForceOption = {}): Promise<JobHandle<Result>> {
+    checkOptions(options, { force: toggle })
+    const { force = false } = options
     const client = this.#owner.client()
     const task = this.#checkJob(await client.getTask(this.id))
     const { state } = task

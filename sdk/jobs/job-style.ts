@@ -6,6 +6,7 @@
 import { invalidArgument } from '../base/errors.ts'
 import { type Check, refuseOpaqueObject } from '../base/shape.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
+import { attemptCount } from '../base/zero-limits.ts'
 
 /** The names that jobs use instead of the plain client's. */
 const renamed = { attempts: 'maxAttempts', after: 'waitsMs', timeout: 'attemptTimeoutMs' } as const
@@ -96,7 +97,7 @@ function convertField(name: string, value: unknown, check: Check, field: string)
 /** Apart from `attempts`, a renamed field is a duration, a list of them, or one for each state. */
 function convertRenamed(name: string, value: unknown, field: string): unknown {
   if (name === 'attempts') {
-    if (value === 0) throw invalidArgument(field, zeroAttemptsAdvice)
+    if (value === 0) attemptCount(value, field)
     return value
   }
   if (Array.isArray(value)) {
@@ -109,7 +110,3 @@ function convertRenamed(name: string, value: unknown, field: string): unknown {
   ])
   return Object.fromEntries(states)
 }
-
-/** To the server, 0 means "not set", and so three days of retries. In BullMQ it means no retry. */
-export const zeroAttemptsAdvice =
-  '0 is ambiguous, as it means "not set": give 1 for no retries, or -1 with maxAge for no limit'

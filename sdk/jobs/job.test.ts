@@ -169,7 +169,7 @@ export async function types(store: DedupeStore<{ query(sql: string): void }>): P
 test('a mistake in a declaration is refused at once, by its field', () => {
   const refusals: [object, RegExp][] = [
     [{ retries: 3 }, /a\.retries: is not a field/],
-    [{ retry: { attempts: 0 }, strict: true }, /a\.retry\.attempts: 0 is ambiguous/],
+    [{ retry: { attempts: 0 } }, /a\.retry\.attempts: must not be 0: give 1/],
     [{ retryOn: TypeError }, /a\.retryOn: is one class/],
     [{ callbacks: [{ events: ['dead'] }] }, /a\.callbacks\[0\]\.events\[0\]: /],
     [{ timeout: 'soon' }, /a\.timeout: /],

@@ -39,7 +39,6 @@ import {
   type ScheduledJob,
   updateSchedule,
 } from './job-schedules.ts'
-import { zeroAttemptsAdvice } from './job-style.ts'
 import { createJobTasks, type JobTasks } from './job-tasks.ts'
 import type {
   EnqueueOptions,
@@ -59,6 +58,7 @@ import { listJobQueues, type OwnQueues, type QueueOwner } from './own-queues.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
 import { toJsonSchema } from './standard-schema.ts'
 import { Strictness } from './strictness.ts'
+import { checkOptions, toggle } from '../base/option-names.ts'
 
 /** The part of an application that its jobs use. */
 export type JobOwner = QueueOwner
@@ -112,7 +112,6 @@ export class Job<
     this.template = buildTemplate(name, declaration)
     this.handles = { name, output, client: () => this.client() }
     this.strictness = new Strictness(name)
-    this.checkAttempts(this.template, `${name}.`)
   }
 
   get queue(): string {
@@ -280,6 +279,7 @@ export class Job<
    * unfinished ones, or with `cancelRuns` those whose handlers were running.
    */
   async unschedule(id: string, options: { readonly cancelRuns?: boolean } = {}): Promise<string[]> {
+    checkOptions(options, { cancelRuns: toggle })
     return await deleteSchedule(this.toScheduledJob(), id, options.cancelRuns ?? false)
   }
 
@@ -302,7 +302,6 @@ export class Job<
     checkJob(this.name, declaration)
     this.declaration = declaration
     this.template = buildTemplate(this.name, declaration)
-    this.checkAttempts(this.template, `${this.name}.`)
     this.owner = owner
     this.ownQueues = ownQueues
   }
@@ -362,17 +361,10 @@ export class Job<
 
   /** Combines a task's content with the job's options, and with the options of one call. */
   private addOptions(content: TaskInput, own: TaskInput | undefined): TaskInput {
-    if (own) this.checkAttempts(own, '')
     const task = { ...this.template, ...content, ...own }
     if (own?.labels) task.labels = { ...this.template.labels, ...own.labels }
     if (this.failureCallback) task.callbacks = [...(task.callbacks ?? []), this.failureCallback]
     return task
-  }
-
-  private checkAttempts({ retry }: TaskInput, prefix: string): void {
-    if (retry?.maxAttempts !== 0) return
-    const violation = { field: `${prefix}retry.attempts`, description: zeroAttemptsAdvice }
-    this.strictness.warnOrRefuse('ZERO_ATTEMPTS', violation, this.declaration.strict)
   }
 
   private buildDigestFields(

@@ -44,14 +44,3 @@ test('a schema for the JSON form may throw on the original value', async () => {
   const task = await job('a', { input }).toTask(new URL('https://example.com'))
   assert.equal(task.payload, '"https://example.com/"')
 })
-
-test('zero attempts are left to the queue with one warning, unless the job is strict', async (t) => {
-  const warnings = recordWarnings(t)
-  const retry = { attempts: 0 }
-  const jobs = [job('a', { retry }), job('b')] as const
-  application({ name: 'shop', jobs })
-  assert.deepEqual((await jobs[1].toTask(undefined, { retry })).retry, { maxAttempts: 0 })
-  assert.match(warnings.join('\n'), /^the job a: a\.retry\.attempts: .*\nthe job b: retry\..*$/)
-  const defaults = { strict: true }
-  assert.throws(() => application({ name: 'shop', jobs, defaults }), /0 is ambiguous/)
-})

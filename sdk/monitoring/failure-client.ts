@@ -9,6 +9,9 @@ import { receiverOf } from '../generated/from-wire.ts'
 import { taskFilterToWire } from '../generated/to-wire.ts'
 import type { FailureKind, ReceiverHealth, TaskFilterOptions } from '../generated/types.ts'
 import { counts, dateOf, pick, shortName } from '../base/wire-values.ts'
+import { checkOptions } from '../base/option-names.ts'
+import { namespaceFields, readFields } from '../calls/call-fields.ts'
+import { taskFilterFields } from '../generated/names.ts'
 
 /** Tasks whose last attempt failed in the same way at the same receiver. */
 export interface FailureGroup {
@@ -84,6 +87,8 @@ export class FailureClient {
    * retrying tasks.
    */
   async groups(filter: FailureFilter = {}, options: ReadOptions = {}): Promise<FailureGroups> {
+    checkOptions(filter, taskFilterFields, 'filter')
+    checkOptions(options, readFields)
     const request = {
       ...this.calls.readScope(options),
       filter: taskFilterToWire(filter),
@@ -103,6 +108,7 @@ export class FailureClient {
   async *receivers(
     options: NamespaceOptions = {},
   ): AsyncGenerator<ReceiverHealth, void, undefined> {
+    checkOptions(options, namespaceFields)
     yield* this.calls.list('ListReceivers', this.calls.scope(options), options, (page) =>
       page.receivers.map(receiverOf),
     )

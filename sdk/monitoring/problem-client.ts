@@ -6,6 +6,8 @@ import type { NamespaceOptions } from '../calls/client-types.ts'
 import { problemOf } from '../generated/from-wire.ts'
 import type { Problem } from '../generated/types.ts'
 import { type TimeInput, wireTime } from '../base/wire-values.ts'
+import { checkOptions, onlyNames } from '../base/option-names.ts'
+import { namespaceFields } from '../calls/call-fields.ts'
 
 export interface AcknowledgeOptions extends NamespaceOptions {
   /**
@@ -32,6 +34,7 @@ export class ProblemClient {
    * the caller may see.
    */
   async *all(options: NamespaceOptions = {}): AsyncGenerator<Problem, void, undefined> {
+    checkOptions(options, namespaceFields)
     yield* this.calls.list('ListProblems', this.calls.scope(options), options, (page) =>
       page.problems.map(problemOf),
     )
@@ -42,12 +45,14 @@ export class ProblemClient {
    * it.
    */
   async acknowledge(problemId: string, options: AcknowledgeOptions = {}): Promise<Problem> {
+    checkOptions(options, { ...onlyNames('note', 'until'), ...namespaceFields })
     const until = wireTime(options.until, 'until')
     const request = { ...this.calls.scope(options), problemId, note: options.note ?? '', until }
     return problemOf(await this.calls.fetch('AcknowledgeProblem', 'problem', request, options))
   }
 
   async unacknowledge(problemId: string, options: NamespaceOptions = {}): Promise<void> {
+    checkOptions(options, namespaceFields)
     const request = { ...this.calls.scope(options), problemId }
     await this.calls.call('UnacknowledgeProblem', request, options)
   }

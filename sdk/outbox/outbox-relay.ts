@@ -26,6 +26,7 @@ import {
   sequenceNameSql,
 } from './outbox-sequences.ts'
 import { borrow, checkedTable, type PostgresClient } from '../receiver/postgres-client.ts'
+import { checkOptions, onlyNames } from '../base/option-names.ts'
 
 export interface OutboxRelayOptions {
   /** Returns a database connection for one transaction, for example `() => pool.connect()`. */
@@ -72,6 +73,10 @@ const pollMsDefault = 200
 const backoffMsMax = 5_000
 
 export function createOutboxRelay(options: OutboxRelayOptions): OutboxRelay {
+  checkOptions(
+    options,
+    onlyNames('connect', 'client', 'table', 'rowsMax', 'pollMs', 'onRefused', 'onError'),
+  )
   const table = checkedTable(options.table ?? outboxTableDefault)
   const relay = { ...options, table, rowsMax: options.rowsMax ?? rowsMaxDefault }
   return {

@@ -79,3 +79,8 @@ test('a due time before 2000 is refused before the commit, but a committed row s
   assert.throws(() => checkLimits({ at: new Date(0) }), /at: is before the year 2000/)
   assert.deepEqual(raiseDueTime({ at: 0 }), { at: Date.UTC(2000, 0) })
 })
+
+test('a row that is already queued with zero attempts inherits them, and is not stranded', () => {
+  const { retry } = parseOutboxTask('{"retry": {"maxAttempts": 0, "maxAgeMs": 5000}}')
+  assert.deepEqual(retry, { maxAgeMs: 5_000 })
+})

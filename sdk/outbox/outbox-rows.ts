@@ -87,6 +87,11 @@ export function parseOutboxTask(text: string): TaskInput {
     throw invalidArgument('task', 'is no JSON object: give the fields of createTask')
   }
   const { payloadBase64, ...task } = stored
+  // The row's transaction has committed, so a refusal of this zero would strand its task.
+  if (task.retry?.maxAttempts === 0) {
+    const { maxAttempts: _, ...inherited } = task.retry
+    task.retry = inherited
+  }
   if (payloadBase64 !== undefined) {
     if ((task.payload ?? null) === null) return { ...task, payload: decodeBase64(payloadBase64) }
     throw invalidArgument('payloadBase64', 'and payload are two payloads: give one')

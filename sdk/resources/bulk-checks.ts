@@ -16,11 +16,11 @@ import {
   type Fields,
   flag,
   listOf,
-  number,
   shape,
   text,
   whole,
 } from '../base/shape.ts'
+import { bulkBound, bulkRate } from '../base/zero-limits.ts'
 
 const isEmpty = (value: unknown): boolean =>
   String(value).trim() === '' || value === undefined || value === null || value === 0
@@ -117,8 +117,8 @@ export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({ ...taskField
 
 const optionFields: Fields<BulkScheduleOptions> = {
   dryRun: flag,
-  maxAffected: whole,
-  perSecond: number,
+  maxAffected: bulkBound,
+  perSecond: bulkRate,
   reason: text,
   namespace: text,
   requestId: text,

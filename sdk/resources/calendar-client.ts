@@ -8,6 +8,10 @@ import { calendarPaths, calendarToWire } from '../generated/to-wire.ts'
 import type { Calendar, CalendarInput, CalendarSettings } from '../generated/types.ts'
 import { ResourceCalls } from './resource-calls.ts'
 import { maskOf } from '../base/wire-values.ts'
+import { checkOptions, toggle } from '../base/option-names.ts'
+import { elsewhere } from '../base/shape.ts'
+import { changeFields, namespaceFields } from '../calls/call-fields.ts'
+import { calendarFields } from '../generated/names.ts'
 
 export class CalendarClient {
   private readonly resource: ResourceCalls<'Calendar', Calendar>
@@ -21,16 +25,19 @@ export class CalendarClient {
     input: CalendarInput,
     options: NamespaceOptions & { readonly ics?: string } = {},
   ): Promise<Calendar> {
+    checkOptions(options, { ics: elsewhere, ...namespaceFields })
     const calendar = toWireCalendar(input, this.resource.calls.scope(options).namespace)
     return await this.resource.create(calendar, options, { ics: options.ics ?? '' })
   }
 
   async get(calendarId: string, options: NamespaceOptions = {}): Promise<Calendar> {
+    checkOptions(options, namespaceFields)
     return await this.resource.get(calendarId, options)
   }
 
   /** Iterates in id order, fetching pages on demand. */
   async *all(options: NamespaceOptions = {}): AsyncGenerator<Calendar, void, undefined> {
+    checkOptions(options, namespaceFields)
     yield* this.resource.all(options)
   }
 
@@ -40,7 +47,9 @@ export class CalendarClient {
     changes: CalendarSettings,
     options: ChangeOptions = {},
   ): Promise<Calendar> {
+    checkOptions(options, changeFields)
     const paths = maskOf(changes, calendarPaths)
+    checkOptions(changes, calendarFields)
     return await this.resource.update(calendarId, paths, calendarToWire(changes), options)
   }
 
@@ -49,6 +58,7 @@ export class CalendarClient {
     calendarId: string,
     options: ChangeOptions & { readonly allowMissing?: boolean } = {},
   ): Promise<void> {
+    checkOptions(options, { allowMissing: toggle, ...changeFields })
     await this.resource.delete(calendarId, options)
   }
 }
@@ -60,5 +70,6 @@ export class CalendarClient {
 export function toWireCalendar(input: CalendarInput, home: string): MessageInputs['Calendar'] {
   const { calendarId, namespace = home, ...settings } = input
   maskOf(settings, calendarPaths)
+  checkOptions(settings, calendarFields)
   return { ...calendarToWire(settings), calendarId, namespace }
 }

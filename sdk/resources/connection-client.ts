@@ -6,8 +6,12 @@ import { connectionOf } from '../generated/from-wire.ts'
 import { connectionPaths, connectionToWire } from '../generated/to-wire.ts'
 import type { BrokerConnection, ConnectionInput, ConnectionSettings } from '../generated/types.ts'
 import type { CallOptions } from '../calls/options.ts'
-import { inOwnNamespace, ResourceCalls } from './resource-calls.ts'
+import { ResourceCalls } from './resource-calls.ts'
 import { definedKeys, maskOf, msOf } from '../base/wire-values.ts'
+import { checkOptions } from '../base/option-names.ts'
+import { elsewhere } from '../base/shape.ts'
+import { callFields } from '../calls/call-fields.ts'
+import { connectionFields } from '../generated/names.ts'
 
 export interface ConnectionTest {
   /** The reason why the test failed, or undefined if it succeeded. */
@@ -25,16 +29,20 @@ export class ConnectionClient {
   }
 
   async create(input: ConnectionInput, options: CallOptions = {}): Promise<BrokerConnection> {
-    return await this.resource.create(connectionToWire(input), inOwnNamespace(options))
+    checkOptions(input, connectionFields)
+    checkOptions(options, callFields)
+    return await this.resource.create(connectionToWire(input), options)
   }
 
   async get(connectionId: string, options: CallOptions = {}): Promise<BrokerConnection> {
-    return await this.resource.get(connectionId, inOwnNamespace(options))
+    checkOptions(options, callFields)
+    return await this.resource.get(connectionId, options)
   }
 
   /** Iterates over all connections, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<BrokerConnection, void, undefined> {
-    yield* this.resource.all(inOwnNamespace(options))
+    checkOptions(options, callFields)
+    yield* this.resource.all(options)
   }
 
   /** Changes only the given fields; with `etag`, only if the connection still has that etag. */
@@ -43,15 +51,17 @@ export class ConnectionClient {
     changes: ConnectionSettings,
     options: CallOptions & { readonly etag?: string } = {},
   ): Promise<BrokerConnection> {
+    checkOptions(options, { etag: elsewhere, ...callFields })
     const unknown = definedKeys(changes).find((name) => !(name in connectionPaths))
     if (unknown !== undefined) throw invalidArgument(unknown, 'can not be changed')
     const paths = maskOf(changes, connectionPaths)
     const connection = connectionToWire(changes)
-    return await this.resource.update(connectionId, paths, connection, inOwnNamespace(options))
+    return await this.resource.update(connectionId, paths, connection, options)
   }
 
   /** Deletes a connection. The call fails while a task or a schedule uses it. */
   async delete(connectionId: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callFields)
     await this.resource.deletePlainly(connectionId, options)
   }
 
@@ -60,6 +70,7 @@ export class ConnectionClient {
    * anything.
    */
   async test(connectionId: string, options: CallOptions = {}): Promise<ConnectionTest> {
+    checkOptions(options, callFields)
     const request = this.resource.identify(connectionId)
     const answer = await this.resource.calls.call('TestConnection', request, options)
     const { error, duration, serverVersion } = answer

@@ -20,6 +20,11 @@ import type {
 import type { CallOptions } from '../calls/options.ts'
 import { ResourceCalls } from './resource-calls.ts'
 import { deepMaskOf, maskOf, unset } from '../base/wire-values.ts'
+import { checkOptions, nested, toggle } from '../base/option-names.ts'
+import { elsewhere } from '../base/shape.ts'
+import { callFields } from '../calls/call-fields.ts'
+import { withQuotas } from '../base/zero-limits.ts'
+import { namespaceQuotasFields, retentionPolicyFields } from '../generated/names.ts'
 
 interface ChangeOptions extends CallOptions {
   /** Applies the change only if the namespace still has this etag. */
@@ -43,6 +48,7 @@ export class NamespaceClient {
   ): Promise<Namespace> {
     const input = typeof first === 'string' ? { ...second, namespace: first } : first
     const options = typeof first === 'string' ? third : (second as CallOptions)
+    checkOptions(options, callFields)
     if (typeof input.namespace !== 'string') {
       throw invalidArgument('namespace', "is needed: write create({ namespace: 'acme' })")
     }
@@ -50,11 +56,13 @@ export class NamespaceClient {
   }
 
   async get(namespace: string, options: CallOptions = {}): Promise<Namespace> {
+    checkOptions(options, callFields)
     return await this.resource.get(namespace, options)
   }
 
   /** Iterates in name order, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<Namespace, void, undefined> {
+    checkOptions(options, callFields)
     yield* this.resource.all(options)
   }
 
@@ -64,6 +72,8 @@ export class NamespaceClient {
     changes: NamespaceSettings,
     options: ChangeOptions = {},
   ): Promise<Namespace> {
+    checkOptions(options, { etag: elsewhere, ...callFields })
+    checkPolicies(changes)
     const parts = { quotas: namespaceQuotasPaths, retention: retentionPolicyPaths }
     const paths = deepMaskOf(changes, namespacePaths, parts)
     return await this.resource.update(name, paths, namespaceToWire(changes), options)
@@ -74,6 +84,7 @@ export class NamespaceClient {
     namespace: string,
     options: ChangeOptions & { readonly allowMissing?: boolean } = {},
   ): Promise<void> {
+    checkOptions(options, { etag: elsewhere, allowMissing: toggle, ...callFields })
     await this.resource.delete(namespace, options)
   }
 
@@ -82,6 +93,7 @@ export class NamespaceClient {
     namespace: string,
     options: CallOptions = {},
   ): Promise<{ readonly usage: NamespaceUsage; readonly quotas: NamespaceQuotas }> {
+    checkOptions(options, callFields)
     const answer = await this.resource.calls.call('GetNamespaceUsage', { namespace }, options)
     const usage = answered(answer.usage, 'GetNamespaceUsage')
     const quotas = namespaceQuotasOf(answer.quotas ?? unset('NamespaceQuotas'))
@@ -93,5 +105,13 @@ export class NamespaceClient {
 export function toWireNamespace(input: NamespaceInput): MessageInputs['Namespace'] {
   const { namespace, ...settings } = input
   maskOf(settings, namespacePaths)
+  checkPolicies(settings)
   return { ...namespaceToWire(settings), namespace }
+}
+
+const checkQuotas = withQuotas(nested(namespaceQuotasFields))
+
+function checkPolicies({ quotas, retention }: NamespaceSettings): void {
+  checkQuotas(quotas, 'quotas')
+  checkOptions(retention, retentionPolicyFields, 'retention')
 }

@@ -20,8 +20,12 @@ import type {
   RuleSettings,
 } from '../generated/types.ts'
 import type { CallOptions } from '../calls/options.ts'
-import { inOwnNamespace, ResourceCalls } from './resource-calls.ts'
+import { ResourceCalls } from './resource-calls.ts'
 import { deepMaskOf, maskOf, msOf } from '../base/wire-values.ts'
+import { checkOptions } from '../base/option-names.ts'
+import { elsewhere } from '../base/shape.ts'
+import { callFields } from '../calls/call-fields.ts'
+import { notificationChannelFields, notificationRuleFields } from '../generated/names.ts'
 
 export interface NotificationChannel extends ChannelFields {
   readonly kind: NonNullable<MessageOutputs['NotificationChannel']['kind']>
@@ -45,16 +49,20 @@ export class ChannelClient {
   }
 
   async create(input: ChannelInput, options: CallOptions = {}): Promise<NotificationChannel> {
-    return await this.resource.create(notificationChannelToWire(input), inOwnNamespace(options))
+    checkOptions(input, notificationChannelFields)
+    checkOptions(options, callFields)
+    return await this.resource.create(notificationChannelToWire(input), options)
   }
 
   async get(channelId: string, options: CallOptions = {}): Promise<NotificationChannel> {
-    return await this.resource.get(channelId, inOwnNamespace(options))
+    checkOptions(options, callFields)
+    return await this.resource.get(channelId, options)
   }
 
   /** Iterates over all channels, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<NotificationChannel, void, undefined> {
-    yield* this.resource.all(inOwnNamespace(options))
+    checkOptions(options, callFields)
+    yield* this.resource.all(options)
   }
 
   /**
@@ -66,18 +74,22 @@ export class ChannelClient {
     changes: ChannelSettings,
     options: UpdateOptions = {},
   ): Promise<NotificationChannel> {
+    checkOptions(changes, notificationChannelFields)
+    checkOptions(options, { etag: elsewhere, ...callFields })
     const paths = maskOf(changes, notificationChannelPaths)
     const channel = notificationChannelToWire(changes)
-    return await this.resource.update(channelId, paths, channel, inOwnNamespace(options))
+    return await this.resource.update(channelId, paths, channel, options)
   }
 
   /** Deletes a channel. The call fails while a rule uses it. */
   async delete(channelId: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callFields)
     await this.resource.deletePlainly(channelId, options)
   }
 
   /** Sends a sample message through the channel, from the node that handles the call. */
   async test(channelId: string, options: CallOptions = {}): Promise<ChannelTest> {
+    checkOptions(options, callFields)
     const request = this.resource.identify(channelId)
     const answer = await this.resource.calls.call('TestNotificationChannel', request, options)
     return { error: answer.error?.message, durationMs: msOf(answer.duration) ?? 0 }
@@ -92,16 +104,19 @@ export class RuleClient {
   }
 
   async create(input: RuleInput, options: CallOptions = {}): Promise<ReturnedNotificationRule> {
-    return await this.resource.create(toWireRule(input), inOwnNamespace(options))
+    checkOptions(options, callFields)
+    return await this.resource.create(toWireRule(input), options)
   }
 
   async get(ruleId: string, options: CallOptions = {}): Promise<ReturnedNotificationRule> {
-    return await this.resource.get(ruleId, inOwnNamespace(options))
+    checkOptions(options, callFields)
+    return await this.resource.get(ruleId, options)
   }
 
   /** Iterates over all rules, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<ReturnedNotificationRule, void, undefined> {
-    yield* this.resource.all(inOwnNamespace(options))
+    checkOptions(options, callFields)
+    yield* this.resource.all(options)
   }
 
   /** Changes only the given settings; with `etag`, only if the rule still has that etag. */
@@ -110,17 +125,20 @@ export class RuleClient {
     changes: RuleSettings,
     options: UpdateOptions = {},
   ): Promise<ReturnedNotificationRule> {
+    checkOptions(changes, notificationRuleFields)
+    checkOptions(options, { etag: elsewhere, ...callFields })
     // The other conditions have only one field.
     const paths = deepMaskOf(changes, notificationRulePaths, {
       failingReceivers: failingReceiversConditionPaths,
       problems: problemsConditionPaths,
     })
     const rule = notificationRuleToWire(changes)
-    return await this.resource.update(ruleId, paths, rule, inOwnNamespace(options))
+    return await this.resource.update(ruleId, paths, rule, options)
   }
 
   /** Deletes a rule. Its open alerts are closed with a final message. */
   async delete(ruleId: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callFields)
     await this.resource.deletePlainly(ruleId, options)
   }
 }
@@ -133,5 +151,6 @@ export function toWireRule(input: RuleInput): MessageInputs['NotificationRule'] 
   const { ruleId, ...settings } = input
   // This throws on unknown fields. A misspelt condition would otherwise be silently ignored.
   maskOf(settings, notificationRulePaths)
+  checkOptions(settings, notificationRuleFields)
   return { ...notificationRuleToWire(settings), ruleId }
 }

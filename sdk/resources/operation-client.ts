@@ -8,10 +8,13 @@ import { answered } from '../base/errors.ts'
 import { operationOf } from '../generated/from-wire.ts'
 import { taskFilterToWire } from '../generated/to-wire.ts'
 import type { ReturnedBegunOperation, TaskFilterOptions } from '../generated/types.ts'
-import { policyFields, toWirePolicy } from '../tasks/policy-change.ts'
+import { toWirePolicy } from '../tasks/policy-change.ts'
 import type { RequestOf } from '../calls/methods.ts'
 import type { CallOptions } from '../calls/options.ts'
 import type { BulkScheduleOptions } from './schedule-types.ts'
+import { namespaceFields, policyFields } from '../calls/call-fields.ts'
+import { checkOptions } from '../base/option-names.ts'
+import { elsewhere } from '../base/shape.ts'
 
 const waitMsDefault = 300_000
 
@@ -50,6 +53,7 @@ export class OperationClient {
 
   /** The operation's state and progress. */
   async get(operationId: string, options: CallOptions = {}): Promise<ReturnedBegunOperation> {
+    checkOptions(options, namespaceFields)
     const { operation } = await this.calls.call('GetOperation', { operationId }, options)
     return operationOf(answered(operation, 'GetOperation'))
   }
@@ -58,6 +62,7 @@ export class OperationClient {
   async *all(
     options: NamespaceOptions = {},
   ): AsyncGenerator<ReturnedBegunOperation, void, undefined> {
+    checkOptions(options, namespaceFields)
     yield* this.calls.list('ListOperations', this.calls.scope(options), options, (page) =>
       page.operations.map(operationOf),
     )
@@ -71,6 +76,7 @@ export class OperationClient {
     operationId: string,
     options: CallOptions & { readonly timeoutMs?: number } = {},
   ): Promise<ReturnedBegunOperation> {
+    checkOptions(options, { timeoutMs: elsewhere, ...namespaceFields })
     const limits = { timeoutMs: options.timeoutMs ?? waitMsDefault, signal: options.signal }
     return await longPoll(`operation ${operationId}`, limits, async (timeout) => {
       const request = { operationId, timeout }
@@ -83,6 +89,7 @@ export class OperationClient {
 
   /** Stops the operation without undoing its changes. */
   async cancel(operationId: string, options: CallOptions = {}): Promise<ReturnedBegunOperation> {
+    checkOptions(options, namespaceFields)
     const request = { operationId }
     return operationOf(await this.calls.fetch('CancelOperation', 'operation', request, options))
   }

@@ -10,7 +10,7 @@ import type {
   RepairOptions,
 } from '../calls/client-types.ts'
 import { answered } from '../base/errors.ts'
-import { checkQueueSettings } from '../generated/checks.ts'
+import { checkLimit, checkQueueSettings } from '../generated/checks.ts'
 import { keyOf, operationOf, queueOf, queueStatsOf } from '../generated/from-wire.ts'
 import {
   deadLetterPolicyPaths,
@@ -43,9 +43,18 @@ import type {
   QueueChangeOptions,
 } from './queue-types.ts'
 import type { BulkScheduleOptions } from './schedule-types.ts'
-import { flag } from '../base/shape.ts'
-import { policyFields, toWirePolicy } from '../tasks/policy-change.ts'
+import { elsewhere, flag } from '../base/shape.ts'
+import { toWirePolicy } from '../tasks/policy-change.ts'
 import { deepMaskOf, pageOf, wireEnums, wireTime } from '../base/wire-values.ts'
+import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
+import {
+  callFields,
+  changeFields,
+  namespaceFields,
+  pageFields,
+  policyFields,
+  readFields,
+} from '../calls/call-fields.ts'
 
 export type BulkOptions = BulkScheduleOptions
 
@@ -57,18 +66,21 @@ export class QueueClient {
   }
 
   async create(input: QueueInput, options: CallOptions = {}): Promise<Queue> {
+    checkOptions(options, callFields)
     const { queueId, namespace = this.calls.namespace, ...settings } = input
     const queue = { ...toWireQueue(settings).queue, queueId, namespace }
     return queueOf(await this.calls.fetch('CreateQueue', 'queue', { queue }, options))
   }
 
   async get(queueId: string, options: ReadOptions = {}): Promise<Queue> {
+    checkOptions(options, readFields)
     const request = { ...this.calls.readScope(options), queueId }
     return queueOf(await this.calls.fetch('GetQueue', 'queue', request, options))
   }
 
   /** Iterates in id order, fetching pages on demand. */
   async *all(options: ListQueuesOptions = {}): AsyncGenerator<Queue, void, undefined> {
+    checkOptions(options, { ...onlyNames('labelSelector', 'prefix', 'states'), ...pageFields })
     const { states, labelSelector = '', prefix: queueIdPrefix = '' } = options
     const filter = { states: wireEnums('QUEUE_STATE_', states), labelSelector, queueIdPrefix }
     const request = { ...this.calls.scope(options), ...pageOf(options), filter }
@@ -84,6 +96,7 @@ export class QueueClient {
     changes: QueueSettings,
     options: QueueChangeOptions & { readonly allowMissing?: boolean } = {},
   ): Promise<Queue> {
+    checkOptions(options, { allowMissing: toggle, ...changeFields })
     const { queue, paths } = toWireQueue(changes)
     const { etag = '', allowMissing = false } = options
     const named = { ...queue, ...this.identifyQueue(queueId, options), etag }
@@ -102,6 +115,7 @@ export class QueueClient {
       readonly allowMissing?: boolean
     } = {},
   ): Promise<ReturnedBegunOperation | undefined> {
+    checkOptions(options, { force: toggle, allowMissing: toggle, ...changeFields })
     const { force = false, allowMissing = false, etag = '' } = options
     const request = { ...this.identifyQueue(queueId, options), force, allowMissing, etag }
     const { operation } = await this.calls.call('DeleteQueue', request, options)
@@ -110,6 +124,7 @@ export class QueueClient {
 
   /** Pauses a queue. None of its tasks start until it is resumed or the time `until` is reached. */
   async pause(queueId: string, options: PauseQueueOptions = {}): Promise<Queue> {
+    checkOptions(options, { ...onlyNames('reason', 'until'), ...changeFields })
     const { reason = '', etag = '' } = options
     const until = wireTime(options.until, 'until')
     const request = { ...this.identifyQueue(queueId, options), reason, until, etag }
@@ -117,12 +132,14 @@ export class QueueClient {
   }
 
   async resume(queueId: string, options: QueueChangeOptions = {}): Promise<Queue> {
+    checkOptions(options, changeFields)
     const request = { ...this.identifyQueue(queueId, options), etag: options.etag ?? '' }
     return queueOf(await this.calls.fetch('ResumeQueue', 'queue', request, options))
   }
 
   /** Makes the queue refuse new tasks with QUEUE_DRAINING. Its existing tasks still run. */
   async drain(queueId: string, options: DrainQueueOptions = {}): Promise<DrainedQueue> {
+    checkOptions(options, { reason: elsewhere, ...changeFields })
     const { reason = '', etag = '' } = options
     const request = { ...this.identifyQueue(queueId, options), reason, etag }
     const { queue, scheduleIds } = await this.calls.call('DrainQueue', request, options)
@@ -131,6 +148,7 @@ export class QueueClient {
 
   /** Makes a draining queue accept new tasks again. */
   async undrain(queueId: string, options: QueueChangeOptions = {}): Promise<Queue> {
+    checkOptions(options, changeFields)
     const request = { ...this.identifyQueue(queueId, options), etag: options.etag ?? '' }
     return queueOf(await this.calls.fetch('UndrainQueue', 'queue', request, options))
   }
@@ -142,6 +160,7 @@ export class QueueClient {
   }
 
   async stats(queueId: string, options: NamespaceOptions = {}): Promise<QueueStats> {
+    checkOptions(options, namespaceFields)
     const request = this.identifyQueue(queueId, options)
     return queueStatsOf(await this.calls.fetch('GetQueueStats', 'stats', request, options))
   }
@@ -151,6 +170,7 @@ export class QueueClient {
     queueId: string,
     options: NamespaceOptions & { readonly prefix?: string; readonly onlyHeld?: boolean } = {},
   ): AsyncGenerator<QueueKey, void, undefined> {
+    checkOptions(options, { prefix: elsewhere, onlyHeld: toggle, ...namespaceFields })
     const { prefix = '', onlyHeld = false } = options
     const request = { ...this.identifyQueue(queueId, options), keyPrefix: prefix, onlyHeld }
     yield* this.calls.list('ListKeys', request, options, (page) => page.keys.map(keyOf))
@@ -163,6 +183,8 @@ export class QueueClient {
     limit: Limit | undefined,
     options: NamespaceOptions = {},
   ): Promise<QueueKey> {
+    checkOptions(options, namespaceFields)
+    if (limit !== undefined) checkLimit(limit, 'limit')
     const wire = limit === undefined ? null : rateLimitToWire(limit)
     const request = { ...this.identifyQueue(queueId, options), key, limit: wire }
     return keyOf(await this.calls.fetch('SetKeyLimit', 'key', request, options))
@@ -173,6 +195,7 @@ export class QueueClient {
     key: string,
     options: Omit<PauseQueueOptions, 'etag'> = {},
   ): Promise<QueueKey> {
+    checkOptions(options, { ...onlyNames('reason', 'until'), ...namespaceFields })
     const until = wireTime(options.until, 'until')
     const request = {
       ...this.identifyQueue(queueId, options),
@@ -184,6 +207,7 @@ export class QueueClient {
   }
 
   async resumeKey(queueId: string, key: string, options: NamespaceOptions = {}): Promise<QueueKey> {
+    checkOptions(options, namespaceFields)
     const request = { ...this.identifyQueue(queueId, options), key }
     return keyOf(await this.calls.fetch('ResumeKey', 'key', request, options))
   }

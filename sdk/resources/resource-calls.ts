@@ -87,13 +87,3 @@ export class ResourceCalls<Name extends ResourceName, Result> {
     return this.fromWire(answered(response[this.names.field], method) as MessageOutputs[Name])
   }
 }
-
-/**
- * Removes the `namespace` option. The clients for connections, channels and rules were released
- * without it, so a program that passes the same options object to all calls expects them to keep
- * using the client's namespace.
- */
-export function inOwnNamespace(options: ChangeOptions): ChangeOptions {
-  const { namespace: _, ...others } = options
-  return others
-}

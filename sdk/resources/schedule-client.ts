@@ -69,6 +69,17 @@ import {
   wireEnums,
   wireTime,
 } from '../base/wire-values.ts'
+import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
+import { bulkBound, bulkRate } from '../base/zero-limits.ts'
+import {
+  callFields,
+  changeFields,
+  namespaceFields,
+  overrideFields,
+  pageFields,
+  readFields,
+} from '../calls/call-fields.ts'
+import { forecastQueryFields, scheduleFilterFields } from '../generated/names.ts'
 
 /** The maximum number of schedules that `batchCreate` has in flight at a time. */
 const inFlightMax = 1_000
@@ -98,6 +109,7 @@ export class ScheduleClient {
     input: ScheduleInput,
     options: CallOptions & { readonly allowExisting?: boolean } = {},
   ): Promise<Schedule> {
+    checkOptions(options, { allowExisting: toggle, ...callFields })
     const requestId = options.requestId ?? newRequestId()
     const wire = wireScheduleOf(input, requestId)
     const schedule = { ...wire, namespace: wire.namespace || this.calls.namespace }
@@ -119,6 +131,7 @@ export class ScheduleClient {
     inputs: readonly ScheduleInput[],
     options: CallOptions & { readonly allowExisting?: boolean } = {},
   ): Promise<ScheduleBatchResult[]> {
+    checkOptions(options, { allowExisting: toggle, ...callFields })
     const allowExisting = options.allowExisting === true
     const group = newRequestId()
     const results: ScheduleBatchResult[] = []
@@ -146,12 +159,14 @@ export class ScheduleClient {
   }
 
   async get(scheduleId: string, options: ReadOptions = {}): Promise<Schedule> {
+    checkOptions(options, readFields)
     const request = { ...this.calls.readScope(options), scheduleId }
     return scheduleOf(await this.calls.fetch('GetSchedule', 'schedule', request, options))
   }
 
   /** Returns one page of matching schedules. Use {@link all} to iterate over all pages. */
   async list(options: ListSchedulesOptions = {}): Promise<SchedulePage> {
+    checkOptions(options, { ...scheduleFilterFields, orderBy: elsewhere, ...pageFields })
     const query = { orderBy: options.orderBy ?? '', filter: scheduleFilterToWire(options) }
     const request = { ...this.calls.scope(options), ...pageOf(options), ...query }
     const answer = await this.calls.call('ListSchedules', request, options)
@@ -170,6 +185,8 @@ export class ScheduleClient {
     filter: ScheduleFilterOptions = {},
     options: ReadOptions = {},
   ): Promise<ScheduleCount> {
+    checkOptions(filter, scheduleFilterFields, 'filter')
+    checkOptions(options, readFields)
     const request = { ...this.calls.readScope(options), filter: scheduleFilterToWire(filter) }
     const answer = await this.calls.call('CountSchedules', request, options)
     return counts(answer, 'count', 'activeCount', 'pausedCount')
@@ -217,6 +234,7 @@ export class ScheduleClient {
     input: ScheduleInput & { readonly scheduleId: string },
     options: CallOptions & Pick<UpdateScheduleOptions, 'updatePendingTasks'> = {},
   ): Promise<Schedule> {
+    checkOptions(options, { updatePendingTasks: toggle, ...callFields })
     const wire = wireScheduleOf(input)
     if (!input.scheduleId) throw invalidArgument('scheduleId', 'is required: name the schedule')
     const request = {
@@ -239,6 +257,7 @@ export class ScheduleClient {
     changes: ScheduleSettings,
     options: UpdateScheduleOptions = {},
   ): Promise<Schedule> {
+    checkOptions(options, { allowMissing: toggle, updatePendingTasks: toggle, ...changeFields })
     const { schedule, paths } = wireScheduleChangesOf(changes)
     const update = { spec: schedule.spec, paths, namesDates: changes.excludeDates !== undefined }
     const read = () => this.calls.findSchedule(this.identifySchedule(scheduleId, options), options)
@@ -258,6 +277,7 @@ export class ScheduleClient {
     scheduleId: string,
     options: DeleteScheduleOptions & ChangeOptions & { readonly cancelTasks?: boolean } = {},
   ): Promise<void> {
+    checkOptions(options, { allowMissing: toggle, cancelTasks: toggle, ...changeFields })
     const { allowMissing = false, cancelTasks = false, etag = '' } = options
     const request = {
       ...this.identifySchedule(scheduleId, options),
@@ -273,6 +293,7 @@ export class ScheduleClient {
    * reached.
    */
   async pause(scheduleId: string, options: PauseOptions = {}): Promise<Schedule> {
+    checkOptions(options, { ...onlyNames('reason', 'until'), ...changeFields })
     const { reason = '', etag = '' } = options
     const until = wireTime(options.until, 'until')
     const request = { ...this.identifySchedule(scheduleId, options), reason, until, etag }
@@ -283,6 +304,7 @@ export class ScheduleClient {
    * Resumes the schedule. Occurrences that were due during the pause run only if `catchUp` is set.
    */
   async resume(scheduleId: string, options: ResumeOptions = {}): Promise<Resumed> {
+    checkOptions(options, { catchUp: toggle, validateOnly: toggle, ...changeFields })
     const { catchUp = false, validateOnly = false, etag = '' } = options
     const request = { ...this.identifySchedule(scheduleId, options), catchUp, validateOnly, etag }
     const answer = await this.calls.call('ResumeSchedule', request, options)
@@ -292,6 +314,11 @@ export class ScheduleClient {
 
   /** Starts a run now, even while paused. The overlap policy may make the task SKIPPED. */
   async trigger(scheduleId: string, options: TriggerOptions = {}): Promise<Task> {
+    checkOptions(options, {
+      ...onlyNames('overlap', 'nominalTime'),
+      ...overrideFields,
+      ...namespaceFields,
+    })
     const request = {
       ...this.identifySchedule(scheduleId, options),
       overlapPolicy: wireEnum('OVERLAP_POLICY_', options.overlap),
@@ -307,6 +334,16 @@ export class ScheduleClient {
    * `BACKFILL_REFUSED` before anything runs.
    */
   async backfill(scheduleId: string, options: BackfillOptions): Promise<ReturnedBegunOperation> {
+    checkOptions(options, {
+      ...onlyNames('from', 'until', 'overlap'),
+      perSecond: bulkRate,
+      dryRun: toggle,
+      maxAffected: bulkBound,
+      newestFirst: toggle,
+      force: toggle,
+      ...overrideFields,
+      ...namespaceFields,
+    })
     const request = {
       ...this.identifySchedule(scheduleId, options),
       startTime: wireTime(options.from, 'from'),
@@ -330,6 +367,10 @@ export class ScheduleClient {
     scheduleId: string,
     options: OccurrenceOptions = {},
   ): AsyncGenerator<Occurrence, void, undefined> {
+    checkOptions(options, {
+      ...onlyNames('states', 'from', 'until', 'pageSize'),
+      ...namespaceFields,
+    })
     const { states, pageSize = 0, from, until } = options
     const request = {
       ...this.identifySchedule(scheduleId, options),
@@ -347,6 +388,7 @@ export class ScheduleClient {
     schedule: string | ScheduleTimes,
     options: PreviewOptions = {},
   ): Promise<MatchingTime[]> {
+    checkOptions(options, { ...onlyNames('count', 'from', 'until'), ...namespaceFields })
     const named =
       typeof schedule === 'string' ? { scheduleId: schedule } : { spec: wireTimesOf(schedule) }
     const request = {
@@ -365,6 +407,7 @@ export class ScheduleClient {
     schedule: string | ScheduleTimes,
     options: ExplainScheduleOptions = {},
   ): Promise<ScheduleExplanation> {
+    checkOptions(options, { ...onlyNames('at', 'timeZone', 'horizonMs'), ...namespaceFields })
     const namespace = options.namespace ?? this.calls.namespace
     const named =
       typeof schedule === 'string'
@@ -394,6 +437,7 @@ export class ScheduleClient {
    * will start late.
    */
   async forecast(options: ForecastOptions = {}): Promise<Forecast> {
+    checkOptions(options, { ...forecastQueryFields, ...namespaceFields })
     const namespace = options.namespace ?? this.calls.namespace
     const request = { namespace, ...forecastQueryToWire(options) }
     return toForecast(await this.calls.call('GetForecast', request, options))

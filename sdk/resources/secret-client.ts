@@ -1,6 +1,6 @@
 // `client.secrets` (webhook signing secrets) and `client.credentials` (outbound authentication).
 
-import { type MessageOutputs, snakeCase } from '../../proto/index.ts'
+import type { MessageOutputs } from '../../proto/index.ts'
 import type { Calls } from '../calls/calls.ts'
 import type { NamespaceOptions } from '../calls/client-types.ts'
 import { answered } from '../base/errors.ts'
@@ -19,7 +19,10 @@ import type {
   WebhookSecretInput,
 } from '../generated/types.ts'
 import { ResourceCalls } from './resource-calls.ts'
-import { definedKeys } from '../base/wire-values.ts'
+import { maskOf } from '../base/wire-values.ts'
+import { checkOptions, toggle } from '../base/option-names.ts'
+import { changeFields, namespaceFields } from '../calls/call-fields.ts'
+import { credentialFields, secretCreationFields, secretRotationFields } from '../generated/names.ts'
 
 export interface MadeSecret {
   readonly webhookSecret: WebhookSecret
@@ -58,17 +61,21 @@ export class SecretClient {
    * the value again.
    */
   async create(input: WebhookSecretInput = {}, options: SecretOptions = {}): Promise<MadeSecret> {
+    checkOptions(input, secretCreationFields)
+    checkOptions(options, namespaceFields)
     const { calls } = this.resource
     const request = { ...secretCreationToWire(input), ...calls.scope(options) }
     return toMadeSecret(await calls.call('CreateWebhookSecret', request, options), 'Create')
   }
 
   async get(secretId: string, options: SecretOptions = {}): Promise<WebhookSecret> {
+    checkOptions(options, namespaceFields)
     return await this.resource.get(secretId, options)
   }
 
   /** Iterates in id order, fetching pages on demand. */
   async *all(options: SecretOptions = {}): AsyncGenerator<WebhookSecret, void, undefined> {
+    checkOptions(options, namespaceFields)
     yield* this.resource.all(options)
   }
 
@@ -77,6 +84,7 @@ export class SecretClient {
    * expires, so that receivers have time to switch.
    */
   async rotate(secretId: string, options: RotateOptions = {}): Promise<MadeSecret> {
+    checkOptions(options, { ...secretRotationFields, ...namespaceFields })
     const { calls } = this.resource
     const request = { ...secretRotationToWire(options), ...calls.scope(options), secretId }
     return toMadeSecret(await calls.call('RotateWebhookSecret', request, options), 'Rotate')
@@ -84,6 +92,7 @@ export class SecretClient {
 
   /** Deletes a secret immediately. Webhooks that use it fail until it is created again. */
   async delete(secretId: string, options: DeleteSecretOptions = {}): Promise<void> {
+    checkOptions(options, { allowMissing: toggle, ...namespaceFields })
     await this.resource.delete(secretId, options)
   }
 }
@@ -96,15 +105,19 @@ export class CredentialClient {
   }
 
   async create(input: CredentialInput, options: SecretOptions = {}): Promise<Credential> {
+    checkOptions(input, credentialFields)
+    checkOptions(options, namespaceFields)
     return await this.resource.create(credentialToWire(input), options)
   }
 
   async get(credentialId: string, options: SecretOptions = {}): Promise<Credential> {
+    checkOptions(options, namespaceFields)
     return await this.resource.get(credentialId, options)
   }
 
   /** Iterates in id order, fetching pages on demand. */
   async *all(options: SecretOptions = {}): AsyncGenerator<Credential, void, undefined> {
+    checkOptions(options, namespaceFields)
     yield* this.resource.all(options)
   }
 
@@ -114,9 +127,9 @@ export class CredentialClient {
     changes: Omit<CredentialInput, 'credentialId'>,
     options: SecretOptions & { readonly etag?: string } = {},
   ): Promise<Credential> {
-    // Pass unknown field names on, so that the server can accept or reject them.
-    const known: Readonly<Record<string, string>> = credentialPaths
-    const paths = definedKeys(changes).map((name) => known[name] ?? snakeCase(name))
+    checkOptions(changes, credentialFields)
+    checkOptions(options, changeFields)
+    const paths = maskOf(changes, credentialPaths)
     return await this.resource.update(credentialId, paths, credentialToWire(changes), options)
   }
 
@@ -125,6 +138,7 @@ export class CredentialClient {
     credentialId: string,
     options: DeleteSecretOptions & { readonly etag?: string } = {},
   ): Promise<void> {
+    checkOptions(options, { allowMissing: toggle, ...changeFields })
     await this.resource.delete(credentialId, options)
   }
 }

@@ -20,6 +20,8 @@ import { estimateTaskBytes, wireTaskOf } from './task-codec.ts'
 import { newRequestId } from '../base/task-id.ts'
 import { tracedCreate, withTrace } from './task-tracing.ts'
 import { wireDuration, wireEnums } from '../base/wire-values.ts'
+import { checkOptions } from '../base/option-names.ts'
+import { namespaceFields } from '../calls/call-fields.ts'
 
 export type AnyIterable<T> = Iterable<T> | AsyncIterable<T>
 
@@ -126,6 +128,7 @@ export class GroupClient {
    * stored.
    */
   async create(group: GroupInput, options: NamespaceOptions = {}): Promise<SubmittedTask> {
+    checkOptions(options, namespaceFields)
     checkGroup(group, '')
     return await tracedCreate(group.task, async (trace) => {
       const { requestId = newRequestId() } = options
@@ -164,11 +167,13 @@ export class GroupClient {
     children: AnyIterable<ChildInput>,
     options: NamespaceOptions = {},
   ): Promise<void> {
+    checkOptions(options, namespaceFields)
     await this.extend({ taskId }, children, options)
   }
 
   /** Seals an open group, which declares that no more children will be added. */
   async seal(taskId: string, options: NamespaceOptions = {}): Promise<void> {
+    checkOptions(options, namespaceFields)
     const request = { ...this.calls.scope(options), taskId, seal: true }
     await this.calls.call('AddChildren', request, options)
   }
@@ -179,6 +184,7 @@ export class GroupClient {
     children: AnyIterable<ChildInput>,
     options: NamespaceOptions & { readonly policy?: GroupPolicy } = {},
   ): Promise<void> {
+    checkOptions(options, { policy: elsewhere, ...namespaceFields })
     if (!(fencingToken > 0))
       throw invalidArgument(
         'fencingToken',
@@ -195,6 +201,7 @@ export class GroupClient {
     attempt: HeldAttempt | { readonly reportToken: string },
     options: NamespaceOptions & { readonly states?: readonly TaskState[] } = {},
   ): AsyncGenerator<AwaitedTask, void, undefined> {
+    checkOptions(options, { states: elsewhere, ...namespaceFields })
     const held =
       'reportToken' in attempt
         ? { reportToken: attempt.reportToken }

@@ -1,13 +1,10 @@
 // Checks and converts the options that give existing tasks a new timeout or retry policy.
 
 import type { MessageInputs } from '../../proto/index.ts'
-import { elsewhere, type Fields } from '../base/shape.ts'
 import { wireDuration } from '../base/wire-values.ts'
 import type { PolicyChange } from '../calls/client-types.ts'
 import { checkRetryInput } from '../generated/checks.ts'
 import { retryPolicyToWire } from '../generated/to-wire.ts'
-
-export const policyFields: Fields<PolicyChange> = { attemptTimeoutMs: elsewhere, retry: elsewhere }
 
 export function toWirePolicy({
   attemptTimeoutMs,

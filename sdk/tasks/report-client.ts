@@ -5,6 +5,8 @@ import type { Calls } from '../calls/calls.ts'
 import type { Payload } from '../base/field-codecs.ts'
 import type { CallOptions } from '../calls/options.ts'
 import { msOf, wireDuration } from '../base/wire-values.ts'
+import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
+import { callFields } from '../calls/call-fields.ts'
 
 export interface ReportedFailure {
   /** A human-readable description of the failure. */
@@ -32,6 +34,7 @@ export class ReportClient {
 
   /** Reports success. `result` is stored with the task, truncated to 64 KiB. */
   async complete(token: string, result?: Payload, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callFields)
     const request = { report: { reportToken: token }, completed: await encodeResult(result) }
     await this.calls.call('CompleteTask', request, options)
   }
@@ -42,6 +45,11 @@ export class ReportClient {
     failure: ReportedFailure = {},
     options: CallOptions = {},
   ): Promise<void> {
+    checkOptions(failure, {
+      ...onlyNames('message', 'errorType', 'retryAfterMs'),
+      permanent: toggle,
+    })
+    checkOptions(options, callFields)
     const { message = '', errorType = '', permanent = false } = failure
     const retryAfter = wireDuration(failure.retryAfterMs, 'retryAfterMs')
     const failed = { message, errorType, permanent, retryAfter }
@@ -57,6 +65,8 @@ export class ReportClient {
     heartbeat: { readonly withinMs?: number; readonly progress?: string } = {},
     options: CallOptions = {},
   ): Promise<{ readonly isCancelled: boolean; readonly withinMs: number }> {
+    checkOptions(heartbeat, onlyNames('withinMs', 'progress'))
+    checkOptions(options, callFields)
     const request = {
       report: { reportToken: token },
       progress: heartbeat.progress === undefined ? null : { progress: heartbeat.progress },

@@ -7,7 +7,7 @@ import type { PolicyChange } from '../calls/client-types.ts'
 import { toWirePolicy } from './policy-change.ts'
 import { invalidArgument } from '../base/errors.ts'
 import { payloadOf } from '../base/field-codecs.ts'
-import { checkTaskInput } from '../generated/checks.ts'
+import { checkMessageInput, checkTaskInput, checkWebhook } from '../generated/checks.ts'
 import {
   fairnessPaths,
   jitterPaths,
@@ -128,6 +128,8 @@ export function toWireOverrides(
   options: TaskChanges & PolicyChange & { readonly newIdempotencyKey?: boolean },
 ): TaskOverrides | null {
   const { payload, contentType, labels, metadata, queue, priority, webhook, message } = options
+  if (webhook) checkWebhook(webhook, 'webhook')
+  if (message) checkMessageInput(message, 'message')
   const target = webhook ?? message
   const first = payload ?? contentType ?? labels ?? metadata ?? queue ?? priority ?? target
   const { newIdempotencyKey = false } = options

@@ -7,6 +7,9 @@ import { logLineOf, taskOf } from '../generated/from-wire.ts'
 import type { LogLine, Task } from '../generated/types.ts'
 import { retryThroughOutages } from '../calls/call-retry-state.ts'
 import { wireDuration } from '../base/wire-values.ts'
+import { checkOptions } from '../base/option-names.ts'
+import { elsewhere } from '../base/shape.ts'
+import { namespaceFields } from '../calls/call-fields.ts'
 
 export interface TaskLogOptions extends NamespaceOptions {
   /**
@@ -35,6 +38,7 @@ export async function readTaskLog(
   options: TaskLogOptions,
   waitMs = 0,
 ): Promise<TaskLog> {
+  checkOptions(options, { cursor: elsewhere, ...namespaceFields })
   const wait = wireDuration(waitMs, 'waitMs')
   const request = { ...calls.scope(options), taskId, cursor: options.cursor ?? '', wait }
   const { lines, cursor, task, ended } = await calls.call('GetTaskLog', request, options)

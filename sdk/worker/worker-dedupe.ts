@@ -15,6 +15,7 @@ import { RollbackGuard } from './rollback-guard.ts'
 import { NonRetryableError, RetryAfter } from './worker-outcomes.ts'
 import { findWatch, replaceWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
+import { checkOptions, onlyNames } from '../base/option-names.ts'
 
 export interface DedupeOptions {
   /**
@@ -53,6 +54,7 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
   store: DedupeStore<Context>,
   options: DedupeOptions = {},
 ): WorkerHandler<Payload, Result> {
+  checkOptions(options, onlyNames('scope', 'workMsMax', 'waitMsMax'))
   const { scope = '', workMsMax = workMsDefault, waitMsMax = waitMsDefault } = options
   const run = async (
     task: WorkerTask<Payload>,

@@ -11,6 +11,7 @@ import {
 import { shareAcrossCopies } from '../base/class-brands.ts'
 import { describeThrown, readProperty } from '../base/thrown-values.ts'
 import { dateOf, isTimeObject, unwrapReading, wireDuration, wireTime } from '../base/wire-values.ts'
+import { checkOptions, toggle } from '../base/option-names.ts'
 
 /**
  * Throw this to fail the attempt and postpone the retry by at least `delay`. That is a number of
@@ -116,15 +117,16 @@ export class Snooze extends Error {
   /** A delay can also be a text such as `5m`, and both can come from `Temporal`. */
   constructor(
     until: number | string | Date | TemporalTime | TemporalDuration,
-    { resetAttempts = false }: SnoozeOptions = {},
+    options: SnoozeOptions = {},
   ) {
     super('the task is put off')
+    checkOptions(options, { resetAttempts: toggle })
     if (until instanceof Date) this.until = until
     else
       this.until = isTimeObject(until)
         ? (dateOf(wireTime(until, 'until')) as Date)
         : parseDelay(until)
-    this.resetAttempts = resetAttempts
+    this.resetAttempts = options.resetAttempts ?? false
   }
 }
 

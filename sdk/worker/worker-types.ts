@@ -118,8 +118,8 @@ export interface WorkerSettings<Payloads extends object> {
   /** The maximum number of tasks that this worker runs at once, up to 10,000. Defaults to 10. */
   readonly concurrency?: number
   /**
-   * The namespace to pull tasks from. Defaults to `default`, even if the client uses another
-   * namespace. In that case a warning is printed.
+   * The namespace to pull tasks from. Defaults to `default`. It is required if the client uses
+   * another namespace.
    */
   readonly namespace?: string
   /**

@@ -512,16 +512,3 @@ test('a handler that outlasts the deadline of a stop is aborted and reported', a
   await worker.stop({ deadlineMs: 50 })
   assert.equal(stream.reports('a')[0]?.failed?.errorType, 'AttemptAborted')
 })
-
-test("a worker warns if it is left in `default` while its client's namespace is another", (t) => {
-  const warn = t.mock.method(process, 'emitWarning', () => {})
-  const warningsOf = (ofClient: string, own: { readonly namespace?: string }): string => {
-    using client = new SchedulerClient({ endpoints: ['127.0.0.1:9'], namespace: ofClient })
-    warn.mock.resetCalls()
-    assert.ok(new Worker({ client, handlers: { mail: () => {} }, ...own }))
-    return warn.mock.calls.map((call) => String(call.arguments[0])).join()
-  }
-  assert.match(warningsOf('acme', {}), /give the worker namespace: 'acme'/)
-  assert.equal(warningsOf('acme', { namespace: 'default' }), '')
-  assert.equal(warningsOf('default', {}), '')
-})

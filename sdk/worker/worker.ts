@@ -37,6 +37,7 @@ import { WorkerLeases } from './worker-leases.ts'
 import { addReason } from './worker-readiness.ts'
 import { WorkerReporter } from './worker-reporter.ts'
 import { lentPerSlotMax, WorkerSlots } from './worker-slots.ts'
+import { checkOptions, onlyNames } from '../base/option-names.ts'
 
 export const concurrencyDefault = 10
 export const concurrencyMax = 10_000
@@ -140,6 +141,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   constructor(options: WorkerOptions<Payloads>, host: WorkerHost)
   constructor(options: WorkerOptions<Payloads>, host?: WorkerHost) {
     checkNames(options, '')
+    if (!options.namespace) refuseOtherNamespace(options.client?.calls.namespace)
     const { concurrency = concurrencyDefault, handlers } = options
     if (!(Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= concurrencyMax)) {
       throw invalidArgument('concurrency', `must be 1 to ${concurrencyMax}`)
@@ -170,7 +172,6 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
           })
         : options.client.calls.cluster
     this.onWarning = options.client?.calls.defaults.onWarning ?? createWarningEmitter()
-    if (options.namespace === undefined) warnOfOtherNamespace(options.client?.calls.namespace)
     this.registerWithHost()
   }
 
@@ -189,6 +190,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** Shuts down gracefully: takes no new tasks, and waits for running ones until the deadline. */
   stop(options: StopOptions = {}): Promise<void> {
+    checkStopOptions(options)
     this.stopping ??= this.drain(options.deadlineMs ?? stopMsDefault, options.graceMs)
     return this.stopping
   }
@@ -510,15 +512,16 @@ function createStoppedError(): SchedulerError {
 }
 
 /**
- * Warns if a worker defaults to a different namespace than its client. The default cannot be
- * changed to the client's, because a deployed worker that relies on `default` would then abandon
- * its own tasks and run another tenant's.
+ * Refuses a worker that names no namespace while its client does. Neither guess is safe: `default`
+ * would let a staging worker run the tasks of production, and the client's namespace would make a
+ * deployed worker that relies on `default` abandon its own tasks.
  */
-function warnOfOtherNamespace(ofClient = 'default'): void {
+function refuseOtherNamespace(ofClient = 'default'): void {
   if (ofClient === 'default') return
-  process.emitWarning(
-    `this Worker pulls from the namespace "default", while its client uses "${ofClient}": ` +
-      `give the worker namespace: '${ofClient}', or 'default' if that is meant`,
-    { code: 'SCHEDD_WORKER_NAMESPACE' },
-  )
+  const advice = `give the worker namespace: '${ofClient}', or 'default' if that is meant`
+  throw invalidArgument('namespace', `is required, since the client uses "${ofClient}": ${advice}`)
+}
+
+export function checkStopOptions(options: StopOptions | undefined): void {
+  checkOptions(options, onlyNames('deadlineMs', 'graceMs'))
 }

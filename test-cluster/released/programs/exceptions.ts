@@ -44,6 +44,7 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
       "tasks that are named after runs are neither listed nor removed with their schedule's runs":
         'the list of occurrences now also has the runs whose records are gone',
     },
+    reworded: [['sdk/jobs/job.test.ts', '0 is ambiguous', 'must not be 0']],
   },
   go: {
     dropped: {
@@ -57,5 +58,8 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
       test_an_older_suite_with_an_older_server: 'the test server has to be of 0.12.0 or later',
       test_foreign_schedules_and_lost_options_warn_or_are_refused: refusedSchedules,
     },
+    reworded: [
+      ['clients/python/tests/test_inputs.py', 'max_affected: is 0', 'max_affected: must not be 0'],
+    ],
   },
 }
