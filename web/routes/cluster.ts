@@ -1,10 +1,9 @@
 // The routes of the overview, history, events, cluster and alerts pages.
 
+import { onDemand } from './on-demand.ts'
 import type { PageEntry } from './page-entry.ts'
-import { Alerts } from '../pages/alerts/alerts.ts'
 import { Cluster } from '../pages/cluster/cluster.ts'
 import { Events } from '../pages/events/events.ts'
-import { HistoryPage } from '../pages/history/history.ts'
 import { Overview } from '../pages/overview/overview.ts'
 
 export const pages: readonly PageEntry[] = [
@@ -22,7 +21,7 @@ export const pages: readonly PageEntry[] = [
     icon: 'history',
     group: 'monitor',
     order: 5,
-    list: HistoryPage,
+    list: onDemand(async () => (await import('../pages/history/history.ts')).HistoryPage),
   },
   { page: 'events', title: 'Events', icon: 'events', group: 'monitor', order: 60, list: Events },
   {
@@ -40,7 +39,7 @@ export const pages: readonly PageEntry[] = [
     icon: 'alerts',
     group: 'monitor',
     order: 55,
-    list: Alerts,
+    list: onDemand(async () => (await import('../pages/alerts/alerts.ts')).Alerts),
     isShown: ({ route, session }) =>
       session.mayCall('NotificationService/ListNotificationRules', route.namespace),
   },

@@ -45,8 +45,10 @@ test('the scripts that load on demand exist, and have names that change with the
   }
   const shapes = [...names].map((name) => name.replace(/-[A-Z\d]{8}\.js$/, '-HASH.js'))
   assert.deepEqual(shapes.filter((name) => name !== 'chunk-HASH.js').toSorted(), [
+    'alerts-HASH.js',
     'calendar-file-HASH.js',
     'forecast-HASH.js',
+    'history-HASH.js',
     'input-check-HASH.js',
     'main.js',
     'resource-file-HASH.js',
