@@ -3,6 +3,7 @@
 import { type ComponentChildren, h, render } from 'preact'
 import { Frame } from './frame/frame.ts'
 import { useRoute } from './browser/route.ts'
+import { applySearchBeforeClicks } from './controls/paged.ts'
 import { SignedIn } from './frame/sign-in.ts'
 
 function App(): ComponentChildren {
@@ -10,4 +11,5 @@ function App(): ComponentChildren {
   return h(SignedIn, { frame: (session, signOut) => h(Frame, { route, session, signOut }) })
 }
 
+applySearchBeforeClicks()
 render(h(App, {}), document.body)

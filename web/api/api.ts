@@ -19,11 +19,36 @@ export class ApiError extends Error {
   readonly violations: readonly Violation[]
   /** The server's own error code, such as `TASK_NOT_FOUND`. */
   reason: string | undefined
+  /** The message in the server's own words, which name the option that overrides a refusal. */
+  serverMessage = ''
 
   constructor(status: string, message: string, violations: readonly Violation[] = []) {
     super(message)
     this.status = status
     this.violations = violations
+  }
+
+  static fromBody({ status = 'UNKNOWN', message = '', details = [] }: ErrorBody): ApiError {
+    const violations = details.flatMap((each) => each.fieldViolations ?? [])
+    const unmentioned = violations
+      .filter(({ description }) => !message.includes(description))
+      .map(({ field, description }) => `\n${field}: ${description}`)
+    const plain = violations.map(({ field, description }) => ({
+      field,
+      description: plainMessage(description),
+    }))
+    const serverMessage = message + unmentioned.join('')
+    const error = new ApiError(status, plainMessage(serverMessage), plain)
+    error.reason = details.find((each) => each.reason)?.reason
+    error.serverMessage = serverMessage
+    return error
+  }
+}
+
+/** Stops an action before it changes anything, to show a warning. A second press goes ahead. */
+export class Unconfirmed extends Error {
+  constructor(warning: string) {
+    super(`${warning}\nPress the button again to go ahead.`)
   }
 }
 
@@ -58,7 +83,7 @@ export async function get<Name extends keyof MessageOutputs>(
 export async function readWithBody<Name extends keyof MessageOutputs>(
   at: string,
   request: object,
-  signal: AbortSignal,
+  signal: AbortSignal | null = null,
 ): Promise<Message<Name>> {
   const init = { ...withJson(request), method: 'POST', signal }
   return (await withReadSlot(() => send(at, init))) as Message<Name>
@@ -95,20 +120,48 @@ function withJson(request: object): RequestInit {
 /** Returns an action that calls a custom method, such as `…:pause`, and yields `notice`. */
 export const invoke =
   (at: string, notice: string, fields: object = {}) =>
-  async (): Promise<string> => {
-    await post(at, { requestId: newRequestId(), ...fields })
+  async (requestId: string): Promise<string> => {
+    await post(at, { requestId, ...fields })
     return notice
   }
 
-export async function remove(at: string, query: Query = {}): Promise<void> {
-  await call('DELETE', at + formatQueryString(query), {})
+export async function remove<Name extends keyof MessageOutputs>(
+  at: string,
+  query: Query = {},
+): Promise<Message<Name>> {
+  return (await call('DELETE', at + formatQueryString(query), {})) as Message<Name>
 }
+
+/** The request ids whose dry run has passed, or whose warnings the user has seen. */
+const checkedIds = new Set<string>()
+
+/**
+ * Makes a change whose request has `validateOnly`, after a dry run. The warnings of that run stop
+ * the first press. A second press has the same request id, and skips the dry run. So does the retry
+ * after a lost response, whose dry run would find that the resource exists.
+ */
+export async function changeAfterDryRun<Name extends keyof MessageOutputs>(
+  method: 'POST' | 'PATCH',
+  at: string,
+  request: { readonly requestId: string; readonly [field: string]: unknown },
+): Promise<Message<Name>> {
+  const { requestId, ...fields } = request
+  if (!checkedIds.has(requestId)) {
+    const dry: Body = await send(at, { ...withJson({ ...fields, validateOnly: true }), method })
+    checkedIds.add(requestId)
+    if (dry.warnings?.length) throw new Unconfirmed(listWarnings(dry).join('\n'))
+  }
+  return (await call(method, at, withJson(request))) as Message<Name>
+}
+
+const listWarnings = ({ warnings = [] }: Body): string[] =>
+  warnings.map(({ field, message }) => `${field}: ${message}`)
 
 /** Makes a change, and lets the pages know of it. */
 async function call(method: string, at: string, init: RequestInit): Promise<object> {
   const body: Body = await send(at, { ...init, method })
   apiEvents.dispatchEvent(new Event('changed'))
-  warn((body.warnings ?? []).map(({ field, message }) => `${field}: ${message}`))
+  warn(listWarnings(body))
   return body
 }
 
@@ -117,18 +170,7 @@ async function send(at: string, init: RequestInit): Promise<object> {
   const body = (await response.json().catch(() => ({}))) as Body
   if (response.ok) return body
   if (response.status === 401) apiEvents.dispatchEvent(new Event('unauthenticated'))
-  const { status = 'UNKNOWN', message = `the node answered ${response.status}` } = body.error ?? {}
-  const violations = (body.error?.details ?? []).flatMap((each) => each.fieldViolations ?? [])
-  const unmentioned = violations
-    .filter(({ description }) => !message.includes(description))
-    .map(({ field, description }) => `\n${field}: ${description}`)
-  const plain = violations.map(({ field, description }) => ({
-    field,
-    description: plainMessage(description),
-  }))
-  const error = new ApiError(status, plainMessage(message + unmentioned.join('')), plain)
-  error.reason = body.error?.details?.find((each) => each.reason)?.reason
-  throw error
+  throw ApiError.fromBody({ message: `the node answered ${response.status}`, ...body.error })
 }
 
 interface Body {

@@ -69,10 +69,12 @@ export function useLive<T>(
         )
         if (stop.signal.aborted) return
         if (result.error === undefined) addToCache(key, result.value)
-        // The last value stays on screen while the node is unreachable.
+        // The last value stays on screen while the node is unreachable, but not once it is deleted.
+        const isGone = result.error?.status === 'NOT_FOUND'
+        if (isGone) cache.delete(key)
         setState((before) => ({
           of: key,
-          value: before.of === key ? before.value : (cache.get(key) as T | undefined),
+          value: before.of === key && !isGone ? before.value : (cache.get(key) as T | undefined),
           ...result,
         }))
       }

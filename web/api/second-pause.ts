@@ -1,7 +1,7 @@
 // Sends an operator's pause. The server keeps the longer of two pauses, so that no handler can end
 // an operator's. As in schedctl, the new pause replaces the earlier one if neither has a reason.
 
-import { newRequestId, post } from './api.ts'
+import { post } from './api.ts'
 
 interface PauseRequest {
   readonly reason: string | undefined
@@ -19,7 +19,7 @@ export async function sendPause(at: string, request: PauseRequest, done: string)
     return `An earlier pause lasts longer, and stays. To shorten it, ${advice}.`
   }
   const override = answer.key ? { replace: true } : { etag }
-  await post(`${at}:pause`, { ...request, ...override, requestId: newRequestId() })
+  await post(`${at}:pause`, { ...request, ...override, requestId: `${request.requestId}-again` })
   return done
 }
 

@@ -41,8 +41,14 @@ export function linkTo(from: Route, to: Partial<Route>): string {
   return `#/${path}${search}`
 }
 
+/**
+ * Navigates, and has the page rendered before the next event handler runs. The browser's
+ * `hashchange` comes too late for that: one tap can both apply a search field and press a button,
+ * which would then act on the old filter.
+ */
 export function go(from: Route, to: Partial<Route>): void {
   location.hash = linkTo(from, to)
+  dispatchEvent(new Event('navigated'))
 }
 
 export function useRoute(): Route {
@@ -54,13 +60,20 @@ export function useRoute(): Route {
     // rendered.
     history.scrollRestoration = 'manual'
     let here = entryNumber(positions.size)
+    let followed = location.hash
     const follow = (): void => {
+      if (location.hash === followed) return
+      followed = location.hash
       positions.set(here, scrollY)
       here = entryNumber(positions.size)
       setRoute(parseRoute(location.hash))
     }
     addEventListener('hashchange', follow)
-    return () => removeEventListener('hashchange', follow)
+    addEventListener('navigated', follow)
+    return () => {
+      removeEventListener('hashchange', follow)
+      removeEventListener('navigated', follow)
+    }
   }, [])
   // Back restores the scroll position; any other navigation scrolls to the top.
   useLayoutEffect(() => scrollTo(0, leftAt.current.get(entryNumber(-1)) ?? 0), [route])

@@ -3,7 +3,8 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { failureText } from '../api/api.ts'
+import { buildActionKey, type Outcome, runAction } from '../api/actions.ts'
+import { ApiError, failureText } from '../api/api.ts'
 import { commandLine } from '../elements/copy.ts'
 import { Dialog } from '../elements/dialog.ts'
 import { icon } from '../elements/icons.ts'
@@ -28,8 +29,10 @@ export function buildButtonAttributes(look: ButtonLook): object {
 }
 
 export interface ActionProps extends ButtonLook {
-  /** Performs the action, and resolves to the text of the success notice. */
-  readonly act: () => Promise<string>
+  /** Performs the action. `force` is true only after the user has overridden a refusal. */
+  readonly act: (requestId: string, force: boolean) => Promise<Outcome>
+  /** The refusals that the user may override, and a sentence that says what that does. */
+  readonly override?: { readonly after: (error: ApiError) => boolean; readonly effect: string }
   /**
    * Runs after the action, usually to reload the page's data. The button stays disabled until this
    * has finished, so that the user cannot act on stale state.
@@ -46,32 +49,43 @@ export interface ActionProps extends ButtonLook {
 
 /** A button that prevents double clicks, asks for confirmation, and reports the outcome. */
 export function Action(props: ActionProps): ComponentChildren {
-  const { label, name = label, question, command, isDangerous = false } = props
+  const { label, name = label, question, override, isDangerous = false } = props
   const [isBusy, setBusy] = useState(false)
-  const [asked, setAsked] = useState('')
-  const fail = (error: unknown): void => notify(`${name}: ${failureText(error)}`, true)
+  const [asked, setAsked] = useState<{ readonly text: string; readonly force: boolean }>()
+  const force = asked?.force === true
+  const command = force ? `${props.command} --force` : props.command
+  const ask = (text: string): void => setAsked({ text, force: false })
+  const close = (): void => setAsked(undefined)
+  const fail = (error: unknown): void => {
+    if (!force && error instanceof ApiError && override?.after(error))
+      setAsked({ text: `Refused: ${error.message}. ${override.effect}`, force: true })
+    else notify(`${name}: ${failureText(error)}`, true)
+  }
   const act = (): void => {
-    setAsked('')
+    close()
     setBusy(true)
-    const unseen = question === undefined ? command : undefined
-    const ended = props.act().then((text) => notify(text, false, unseen), fail)
+    const ended = runAction({
+      key: buildActionKey(name, command),
+      name,
+      command: asked ? undefined : command,
+      act: (requestId) => props.act(requestId, force),
+    }).catch(fail)
     void ended.then(() => props.after?.()).finally(() => setBusy(false))
   }
   const press = (): void => {
     if (isBusy) return
     if (question === undefined) act()
-    else if (typeof question === 'string') setAsked(question)
-    else question().then(setAsked, fail)
+    else if (typeof question === 'string') ask(question)
+    else question().then(ask, fail)
   }
-  const close = (): void => setAsked('')
   const footer = h(
     'footer',
     null,
     h('button', { type: 'button', onClick: close }, 'Go back'),
     h(
       'button',
-      { type: 'button', class: isDangerous ? 'main dangerous' : 'main', onClick: act },
-      name,
+      { type: 'button', class: isDangerous || force ? 'main dangerous' : 'main', onClick: act },
+      force ? `${label} anyway` : name,
     ),
   )
   return [
@@ -81,7 +95,7 @@ export function Action(props: ActionProps): ComponentChildren {
       { ...buildButtonAttributes(props), 'aria-disabled': isBusy, onClick: press },
       label,
     ),
-    asked && h(Dialog, { title: name, close, question: asked }, commandLine(command), footer),
+    asked && h(Dialog, { title: name, close, question: asked.text }, commandLine(command), footer),
   ]
 }
 

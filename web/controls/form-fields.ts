@@ -30,6 +30,11 @@ export interface Field {
   readonly isFixed?: boolean
   /** The field is shown only while this returns true for the form's current values. */
   readonly isFor?: (values: Values) => boolean
+  /**
+   * Marks a checkbox that overrides a refusal. It appears once this returns true for a refusal of
+   * the present input, or for undefined, which stands for the time before any refusal.
+   */
+  readonly offeredAfter?: (refusal: ApiError | undefined) => boolean
   /** The title of the collapsible section that contains the field. */
   readonly section?: string
 }

@@ -5,7 +5,8 @@
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { type ButtonLook, buildButtonAttributes } from './action.ts'
-import { newRequestId } from '../api/api.ts'
+import { buildActionKey, forgetRequest, type Outcome, runAction } from '../api/actions.ts'
+import { ApiError } from '../api/api.ts'
 import { commandLine } from '../elements/copy.ts'
 import { Dialog } from '../elements/dialog.ts'
 import {
@@ -15,7 +16,6 @@ import {
   renderFields,
   type Values,
 } from './form-fields.ts'
-import { notify } from '../elements/notices.ts'
 
 export { type Field, FieldError, type Values } from './form-fields.ts'
 
@@ -33,8 +33,7 @@ export interface FormProps {
   readonly initial?: Values
   readonly isDangerous?: boolean
   readonly close: () => void
-  /** Submits the values, and resolves to the text of the success notice. */
-  readonly send: (values: Values, requestId: string) => Promise<string>
+  readonly send: (values: Values, requestId: string) => Promise<Outcome>
   /** Renders a preview beside the fields. */
   readonly preview?: (values: Values) => ComponentChildren
   /** Builds the equivalent schedctl command. It may throw while the values are invalid. */
@@ -49,19 +48,30 @@ export const forgetDrafts = (): void => drafts.clear()
 
 export function Form(props: FormProps): ComponentChildren {
   const { title, button, intro, close, preview, isDangerous = false } = props
-  const { values, restored, keep, discard } = useDraft(props)
-  const fields = props.fields.filter(({ isFor }) => isFor?.(values) !== false)
+  const { key, values: drafted, restored, keep, discard } = useDraft(props)
+  // An override answers one refusal. It is no part of the draft, and any other edit withdraws it.
+  const [refusals, setRefusals] = useState<readonly ApiError[]>([])
+  const [overrides, setOverrides] = useState<Values>({})
+  const values = { ...drafted, ...overrides }
+  const fields = props.fields.filter(
+    ({ isFor, offeredAfter }) =>
+      isFor?.(values) !== false && (!offeredAfter || [undefined, ...refusals].some(offeredAfter)),
+  )
   const finish = (): void => {
     discard()
     close()
   }
   const { errors, refusal, clearError, isBusy, submit } = useSubmit(
     { ...props, fields, close: finish },
-    values,
+    { key, values, onRefusal: (error) => setRefusals([...refusals, error]) },
   )
   const set = (name: string, value: string): void => {
-    keep(name, value)
     clearError(name)
+    if (fields.find((field) => field.name === name)?.offeredAfter)
+      return setOverrides({ ...overrides, [name]: value })
+    keep(name, value)
+    setRefusals([])
+    setOverrides({})
   }
   const formId = useId()
   const element = useRef<HTMLFormElement>(null)
@@ -109,7 +119,7 @@ export function Form(props: FormProps): ComponentChildren {
  * it does not undo other users' changes to the remaining fields.
  */
 function useDraft({ title, subject = '', initial = {} }: FormProps) {
-  const [key] = useState(`${location.hash.split('?')[0]} ${title} ${subject}`)
+  const [key] = useState(buildActionKey(title, subject))
   const [start] = useState(initial)
   const [restored] = useState(drafts.get(key) ?? {})
   const [typed, setTyped] = useState(restored)
@@ -118,10 +128,20 @@ function useDraft({ title, subject = '', initial = {} }: FormProps) {
     drafts.set(key, next)
     setTyped(next)
   }
-  return { values: { ...start, ...typed }, restored, keep, discard: () => drafts.delete(key) }
+  const discard = (): void => {
+    drafts.delete(key)
+    forgetRequest(key)
+  }
+  return { key, values: { ...start, ...typed }, restored, keep, discard }
 }
 
-function useSubmit({ fields, send, close }: FormProps, values: Values) {
+interface Draft {
+  readonly key: string
+  readonly values: Values
+  readonly onRefusal: (error: ApiError) => void
+}
+
+function useSubmit({ title, fields, send, close }: FormProps, { key, values, onRefusal }: Draft) {
   const [refusal, setRefusal] = useState<Errors>({})
   /** The errors of the last failed submission, except for fields that have been edited since. */
   const [errors, setErrors] = useState(refusal)
@@ -132,16 +152,12 @@ function useSubmit({ fields, send, close }: FormProps, values: Values) {
   const clearError = (name: string): void =>
     setErrors(Object.fromEntries(Object.entries(errors).filter(([field]) => field !== name)))
   const [isBusy, setBusy] = useState(false)
-  // The request id changes only with the values, so that the cluster recognizes a retry.
-  const request = useRef({ id: '', of: '' })
   const attempt = async (): Promise<void> => {
-    const serialized = JSON.stringify(values)
-    if (request.current.of !== serialized) request.current = { id: newRequestId(), of: serialized }
     try {
-      const text = await send(values, request.current.id)
-      if (text !== '') notify(text)
+      await runAction({ key, name: title, input: values, act: (id) => send(values, id) })
       close()
     } catch (error) {
+      if (error instanceof ApiError) onRefusal(error)
       refuse(assignErrorsToFields(error, fields))
     }
   }

@@ -146,6 +146,26 @@ export function pagedCard<Item>(
 /** Merge this into the query when a filter changes, to return to the first page. */
 export const firstPage = { page: '', row: '' } as const
 
+/** Changes some of the URL's parameters, and returns to the list's first page. */
+export function changeFilter(route: Route, changes: Route['query']): void {
+  go(route, { id: route.id, query: { ...route.query, ...firstPage, ...changes } })
+}
+
+/**
+ * Makes a press on a button or link apply the search field that is being typed in, so that the
+ * press acts on what the page shows. The field applies its text when it loses the focus. Safari
+ * leaves the focus in the field, and other browsers move it at `mousedown`, after which the new
+ * list could shift the button from under the pointer. So we move it, at the start of the click.
+ */
+export function applySearchBeforeClicks(): void {
+  const findPressed = ({ target }: Event): HTMLElement | null =>
+    document.activeElement?.matches('.search-field > input')
+      ? (target as Element).closest('a, button, summary')
+      : null
+  addEventListener('mousedown', (event) => findPressed(event) && event.preventDefault(), true)
+  addEventListener('click', (event) => findPressed(event)?.focus(), true)
+}
+
 export function searchField(
   route: Route,
   name: string,
@@ -161,11 +181,9 @@ export function searchField(
     list,
     placeholder: capitalized(label),
     'aria-label': label,
-    onChange: (event) =>
-      go(route, {
-        id: route.id,
-        query: { ...query, ...firstPage, [name]: event.currentTarget.value.trim() },
-      }),
+    onChange: ({ currentTarget }) => changeFilter(route, { [name]: currentTarget.value.trim() }),
+    // The field's own button for clearing it fires no `change`.
+    onInput: ({ currentTarget }) => currentTarget.value || changeFilter(route, { [name]: '' }),
   })
   // Remove any example from the end of the label, as in "Actor: key/deploy".
   const shortLabel = capitalized(label.replace(/[:,].*/, ''))

@@ -4,19 +4,27 @@
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { FieldError, Form, type Values } from './form.ts'
-import { firstPage } from './paged.ts'
-import { go, type Route } from '../browser/route.ts'
+import { changeFilter } from './paged.ts'
+import type { Route } from '../browser/route.ts'
 import { clockTime, formatDay, editableTime, parseInstant, zoneName } from '../text/zone.ts'
+
+/** ISO times, or '' for an open end. */
+export interface Bounds {
+  readonly since: string
+  readonly until: string
+  /**
+   * The end of a range such as "last hour". Only due times need it. Other times are never in the
+   * future, and if the browser's clock is behind, this bound would hide the newest items.
+   */
+  readonly now?: string
+}
 
 export interface Range {
   /** The value of the URL's `range` parameter. */
   readonly name: string
   readonly label: string
-  /**
-   * Returns the bounds as ISO times, or '' for an open end. Call this for each poll, because a
-   * range such as "last hour" moves.
-   */
-  readonly bounds: () => { readonly since: string; readonly until: string }
+  /** Call this for each poll, because a range such as "last hour" moves. */
+  readonly bounds: () => Bounds
 }
 
 const hourMs = 3_600_000
@@ -35,7 +43,11 @@ function createRecentRange(name: string, label: string, ms: number): Range {
   return {
     name,
     label,
-    bounds: () => ({ since: new Date(Date.now() - ms).toISOString(), until: '' }),
+    bounds: () => ({
+      since: new Date(Date.now() - ms).toISOString(),
+      until: '',
+      now: new Date().toISOString(),
+    }),
   }
 }
 
@@ -47,7 +59,7 @@ function parseRange(name: string): Range | undefined {
   const [since, until] = name.split('..').map(parseInstant)
   if (since === undefined) return [...presets, always].find((range) => range.name === name)
   const text = (time: string): string => `${formatDay(time)} ${clockTime(time)}`
-  const label = until === undefined ? `Since ${text(since)}` : `${text(since)} to ${text(until)}`
+  const label = until === undefined ? `From ${text(since)} on` : `${text(since)} to ${text(until)}`
   return { name, label, bounds: () => ({ since, until: until ?? '' }) }
 }
 
@@ -58,8 +70,7 @@ export function RangePicker(props: {
   const { route, fallback } = props
   const [isCustom, setCustom] = useState(false)
   const range = readRange(route, fallback)
-  const show = (name: string): void =>
-    go(route, { id: route.id, query: { ...route.query, ...firstPage, range: name } })
+  const show = (name: string): void => changeFilter(route, { range: name })
   const choose = (event: Event): void => {
     const { value } = event.currentTarget as HTMLSelectElement
     if (value === 'custom') setCustom(true)
@@ -80,7 +91,8 @@ export function RangePicker(props: {
 }
 
 function customForm(range: Range, show: (name: string) => void, close: () => void) {
-  const { since, until } = range.bounds()
+  const { since, now, until: end } = range.bounds()
+  const until = now ?? end
   const read = (values: Values, name: string): string => {
     const text = values[name]?.trim() ?? ''
     const time = text === '' ? '' : parseInstant(text)
@@ -93,7 +105,7 @@ function customForm(range: Range, show: (name: string) => void, close: () => voi
     intro: `Times are in ${zoneName()}.`,
     fields: [
       { name: 'since', label: 'From', hint: '2027-01-31 15:00', isHalf: true, isRequired: true },
-      { name: 'until', label: 'Until', hint: 'now', isHalf: true },
+      { name: 'until', label: 'Until', hint: 'no end', isHalf: true },
     ],
     initial: { since: since && editableTime(since), until: until && editableTime(until) },
     close,

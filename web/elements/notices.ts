@@ -9,7 +9,7 @@ interface Notice {
   readonly id: number
   readonly atMs: number
   readonly text: string
-  readonly tone: 'good' | 'warn' | 'bad'
+  readonly tone: 'good' | 'busy' | 'warn' | 'bad'
   /** The action as a schedctl command. */
   readonly command: string | undefined
 }
@@ -29,6 +29,11 @@ export function notify(text: string, isBad = false, command?: string): void {
   add({ text, tone: isBad ? 'bad' : 'good', command })
 }
 
+/** Says that an action has begun, without the colour and the icon of a success. */
+export function notifyUnderWay(text: string): void {
+  add({ text, tone: 'busy', command: undefined })
+}
+
 /** Shows the warnings of one response in one notice, so that none pushes out another. */
 export function warn(texts: readonly string[]): void {
   const text = texts.join('\n')
@@ -42,7 +47,7 @@ function add(notice: Omit<Notice, 'id' | 'atMs'>): void {
   show([...notices, { ...notice, id, atMs: performance.now() }].slice(-shownMax))
   noticeEvents.dispatchEvent(new Event('shown'))
   // Errors and warnings stay until they are dismissed, or their page is left.
-  if (notice.tone === 'good') expire(id)
+  if (notice.tone === 'good' || notice.tone === 'busy') expire(id)
 }
 
 /**
@@ -92,7 +97,7 @@ export function Notices(): ComponentChildren {
       h(
         'div',
         { key: id, class: `notice ${tone}` },
-        icon(tone === 'good' ? 'check' : 'alert'),
+        icon(tone === 'good' ? 'check' : tone === 'busy' ? 'operations' : 'alert'),
         h('div', null, h('span', null, text), commandLine(command)),
         h(
           'button',

@@ -5,11 +5,11 @@
 import { type ComponentChildren, h } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { type ButtonLook, buildButtonAttributes } from '../controls/action.ts'
-import { ApiError, newRequestId } from '../api/api.ts'
+import { buildActionKey, runAction } from '../api/actions.ts'
+import { ApiError } from '../api/api.ts'
 import { callout } from '../controls/controls.ts'
 import { assignErrorsToFields } from '../controls/form-fields.ts'
 import { Form, type Values } from '../controls/form.ts'
-import { notify } from '../elements/notices.ts'
 import type { Change, Editable } from './kind.ts'
 import { findChangedSettings, type Setting } from './setting.ts'
 
@@ -128,25 +128,22 @@ function InPlaceForm<R>(props: InPlaceProps<R> & { readonly close: () => void })
   const { base, changeOf, save } = useEdit(of)
   const [typed, setTyped] = useState(of.valuesOf(base)[setting.name] ?? '')
   const [problem, setProblem] = useState('')
-  const [requestId, setRequestId] = useState(newRequestId)
   const input = useRef<HTMLInputElement>(null)
   useLayoutEffect(() => input.current?.select(), [])
   const values = { ...of.valuesOf(base), [setting.name]: typed }
   const onSubmit = (event: Event): void => {
     event.preventDefault()
-    save(values, requestId).then(
-      (notice) => {
-        notify(notice, false, commandOrNone(of, changeOf(values)))
-        close()
-      },
-      (error: unknown) =>
-        setProblem(Object.values(assignErrorsToFields(error, of.settings)).join('\n')),
+    runAction({
+      key: buildActionKey(of.name, setting.name),
+      name: setting.label,
+      input: typed,
+      command: commandOrNone(of, changeOf(values)),
+      act: (requestId) => save(values, requestId),
+    }).then(close, (error: unknown) =>
+      setProblem(Object.values(assignErrorsToFields(error, of.settings)).join('\n')),
     )
   }
-  const onInput = (event: Event): void => {
-    setTyped((event.currentTarget as HTMLInputElement).value)
-    setRequestId(newRequestId())
-  }
+  const onInput = (event: Event): void => setTyped((event.currentTarget as HTMLInputElement).value)
   const onKeyDown = ({ key }: KeyboardEvent): void => (key === 'Escape' ? close() : undefined)
   const look = { 'aria-label': setting.label, placeholder: setting.hint, 'aria-invalid': !!problem }
   return h(
@@ -160,5 +157,10 @@ function InPlaceForm<R>(props: InPlaceProps<R> & { readonly close: () => void })
 }
 
 function commandOrNone<R>(of: Editable<R>, change: Change<R>): string | undefined {
-  return change.changed.length === 0 ? undefined : of.command(change)
+  try {
+    return change.changed.length === 0 ? undefined : of.command(change)
+  } catch {
+    // Saving reports the invalid value.
+    return undefined
+  }
 }

@@ -3,7 +3,7 @@
 // commands from that description.
 
 import type { ResourceNames } from '#proto/fields'
-import { get, newRequestId, patch, post, remove } from '../api/api.ts'
+import { changeAfterDryRun, get, patch, remove } from '../api/api.ts'
 import type { Values } from '../controls/form.ts'
 import { type CommandOptions, schedctl } from '../text/schedctl.ts'
 import type { Method } from '../api/session.ts'
@@ -24,6 +24,8 @@ export interface Kind<R extends Resource> extends ResourceNames {
   readonly idField: keyof R & string
   readonly changedBy: Method
   readonly settings: readonly Setting[]
+  /** True if the kind's update has no `validateOnly`. */
+  readonly lacksDryRun?: boolean
   /** Returns the values of the settings that exist only in the form and are not sent to the API. */
   readonly virtualValues?: (resource: R) => Values
   /** Builds the schedctl options, for a kind whose options do not map one to one to its fields. */
@@ -86,7 +88,10 @@ export function buildCreateHandlers<R extends Resource>(kind: Kind<R>, namespace
     async send(values: Values, requestId: string): Promise<string> {
       const id = (values['id'] ?? '').trim()
       const resource = { ...buildMessage(given(values), values), ...named(id) }
-      await post(collectionPath(kind, namespace), { [kind.field]: resource, requestId })
+      await changeAfterDryRun('POST', collectionPath(kind, namespace), {
+        [kind.field]: resource,
+        requestId,
+      })
       return `Created ${kind.noun} ${id}.`
     },
     command(values: Values): string {
@@ -114,7 +119,8 @@ export function makeEditable<R extends Resource>(kind: Kind<R>, resource: R): Ed
       // preserved.
       const updateMask = changed.map(({ name }) => name).join(',')
       const changes = { ...buildMessage(changed, values), etag: base.etag }
-      return patch(at, { [kind.field]: changes, updateMask, requestId })
+      const request = { [kind.field]: changes, updateMask, requestId }
+      return kind.lacksDryRun ? patch(at, request) : changeAfterDryRun('PATCH', at, request)
     },
     command({ base, values, changed }) {
       const options = (kind.options ?? buildSettingOptions)(
@@ -127,7 +133,11 @@ export function makeEditable<R extends Resource>(kind: Kind<R>, resource: R): Ed
   }
 }
 
-export async function deleteOne<R extends Resource>(kind: Kind<R>, resource: R): Promise<string> {
-  await remove(pathOf(kind, resource), { requestId: newRequestId() })
+export async function deleteOne<R extends Resource>(
+  kind: Kind<R>,
+  resource: R,
+  requestId: string,
+): Promise<string> {
+  await remove(pathOf(kind, resource), { requestId })
   return `Deleted ${kind.noun} ${idOf(kind, resource)}.`
 }

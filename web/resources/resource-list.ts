@@ -89,7 +89,7 @@ export function deleteButton<R extends Resource>(
     isQuiet: true,
     question: consequence,
     command: buildResourceCommand(kind, resource, 'delete'),
-    act: () => deleteOne(kind, resource),
+    act: (requestId) => deleteOne(kind, resource, requestId),
   })
 }
 

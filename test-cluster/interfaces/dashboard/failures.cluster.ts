@@ -316,9 +316,9 @@ async function operations({ page, client, dialog }: FailuresFixture): Promise<vo
   await page.getByRole('link', { name: /^Dry runs/ }).click()
   await page.getByRole('row', { name: /Delete tasks.* dry run 8 would change/ }).waitFor()
   const listed = await client.call('ListOperations', {})
-  // The shown command and each confirmation of a retry have made a dry run of a redrive.
+  // The shown command and the confirmations of retries and cancels have made dry runs too.
   const kinds = listed.operations
-    .filter(({ kind, dryRun }) => !(dryRun && kind === 'OPERATION_KIND_REDRIVE'))
+    .filter(({ kind, dryRun }) => !dryRun || kind === 'OPERATION_KIND_DELETE_TASKS')
     .map(({ kind }) => kind.replace('OPERATION_KIND_', ''))
   assert.deepEqual(
     kinds,

@@ -101,6 +101,10 @@ async function otherNodeDies({ page, cluster }: QuestionsFixture): Promise<void>
   assert.equal(await causes.count(), 1)
   await saveScreenshots(page, 'cluster-degraded')
   await assertAccessible(page)
+  await page.getByRole('button', { name: 'Drain node 2' }).click()
+  await page.getByText(/Stopping it now may take the cluster down: .*node 3/).waitFor()
+  await saveScreenshots(page, 'drain-unsafe')
+  await page.getByRole('button', { name: 'Go back' }).click()
   // Two of three replicas of each shard are left, and have counted the same.
   assert.deepEqual((await started()).slice(0, before.length), before)
 }

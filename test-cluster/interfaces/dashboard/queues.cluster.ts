@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
-import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { awaitAlert, button, readShownCommand, dismissNotices, openForm, submit } from './forms.ts'
 import { type Guarded, rootKey, signIn, startGuarded } from './guarded.ts'
 import { assertAccessible, checkPage, runShownCommand, saveScreenshots } from './support.ts'
@@ -168,23 +167,24 @@ async function empty(all: Setting): Promise<void> {
   }
   await fromMenu('Purge queue reports')
   const asked = await openForm(page, 'Purge queue reports')
-  await asked.getByText('the 30 tasks waiting in reports').waitFor()
-  // Add one more task than the user has confirmed.
-  await client.createTask({ queue: 'reports', webhook: receiver.url, delayMs: 0 })
-  await submit(page, /31/)
+  await asked.getByText('30 tasks will be cancelled').waitFor()
+  // Tasks keep arriving after the user has seen the count.
+  const arrive = () => client.createTask({ queue: 'reports', webhook: receiver.url, delayMs: 0 })
+  await arrive()
+  await page.route(/:bulkCancel$/, (route) => arrive().then(() => route.continue()), { times: 1 })
+  await saveScreenshots(page, 'queue-purge')
+  await submit(page, '30 tasks cancelled.')
+  const { stats } = await client.call('GetQueueStats', { queueId: 'reports' })
+  assert.equal(stats?.readyCount, '2')
   await fromMenu('Drain')
   await openForm(page, 'Drain', { Reason: 'moves to reports-2' })
   await submit(page, 'reports refuses new tasks.')
   await button(page, 'Accept tasks again').waitFor()
-  await fromMenu('Purge queue reports')
-  await openForm(page, 'Purge queue reports')
-  await submit(page, 'Cancelling 31 tasks.')
-  await eventually('an empty queue', async () => {
-    const { stats } = await client.call('GetQueueStats', { queueId: 'reports' })
-    return stats?.readyCount === '0' || `${stats?.readyCount} wait`
-  })
   await fromMenu('Delete queue reports')
-  await openForm(page, 'Delete queue reports')
+  await button(await openForm(page, 'Delete queue reports'), 'Delete queue reports').click()
+  await asked.getByText(/holds 2 tasks/).waitFor()
+  assert.match(await readShownCommand(asked), / --force$/)
+  await saveScreenshots(page, 'queue-delete-refused')
   await submit(page, 'Deleted queue reports.')
   await page.getByRole('link', { name: 'mail' }).waitFor()
 }

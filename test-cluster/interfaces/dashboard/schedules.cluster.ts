@@ -7,13 +7,15 @@ import { text as readText } from 'node:stream/consumers'
 import test from 'node:test'
 import type { Page } from 'playwright-core'
 import { eventually } from '#test-cluster/rig/cluster-fixture'
-import { open } from './tab.ts'
+import { actionSteps } from './action-steps.ts'
+import { expectOutage, open } from './tab.ts'
 import { press } from './forms.ts'
 import {
   assertAccessible,
   checkPage,
   type DashboardFixture,
   runShownCommand,
+  runSteps,
   shareDashboard,
   type SharedDashboard,
 } from './support.ts'
@@ -330,7 +332,7 @@ async function edit(shown: DashboardFixture): Promise<void> {
 async function remove({ page, client }: DashboardFixture): Promise<void> {
   await page.goto('/#/default/schedules?id=report-')
   await page.getByLabel('Select all rows').check()
-  await press(page, 'Delete')
+  await press(page, 'Delete 12')
   await page.getByText('12 schedules will create no more runs.').waitFor()
   await dialogOf(page).getByRole('button', { name: 'Delete' }).click()
   await page.getByText('No matching schedules.').waitFor()
@@ -341,6 +343,13 @@ async function remove({ page, client }: DashboardFixture): Promise<void> {
   await page.getByText('Schedule deleted.').waitFor()
   assert.equal((await client.call('CountSchedules', {})).count, '3')
 }
+
+test('an action is made once, and reported as it ended', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  expectOutage(shown.page)
+  await runSteps(t, shown, actionSteps)
+})
 
 test('the list of schedules', async (t) => {
   const shown = await joinDashboard(t)

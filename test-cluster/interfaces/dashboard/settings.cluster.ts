@@ -3,7 +3,7 @@
 // that it cannot use.
 
 import assert from 'node:assert/strict'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
@@ -319,8 +319,13 @@ async function backups({ page }: Setting): Promise<void> {
   const form = await openForm(page, 'Back up now', { Location: 'somewhere' })
   await button(form, 'Back up').click()
   await awaitAlert(form, /^Location: must be an absolute path/)
-  await form.getByLabel('Location').fill(createScratchFolder())
-  await submit(page, /The backup (is complete|has begun)/)
+  // The operation fails until the folder exists, and then the same input must start a new one.
+  const folder = join(createScratchFolder(), 'missing', 'backups')
+  await form.getByLabel('Location').fill(folder)
+  await button(form, 'Back up').click()
+  await awaitAlert(form, /missing/)
+  mkdirSync(folder, { recursive: true })
+  await submit(page, 'The backup is complete.')
   await page.getByRole('button', { name: /^Verify/ }).click()
   await row(page, /complete .* by hand, not encrypted (now|.* ago)/)
 }

@@ -9,12 +9,14 @@ import { test } from 'node:test'
 import type { Locator } from 'playwright-core'
 import { application, job, NonRetryableError, RetryAfter, Snooze } from '#sdk'
 import { startReceiver } from '#test-cluster/rig/receiver/receiver'
+import { filterSteps } from './filter-steps.ts'
 import { press } from './forms.ts'
 import {
   assertAccessible,
   awaitRendered,
   checkPage,
   runShownCommand,
+  runSteps,
   saveScreenshots,
   shareDashboard,
   type SharedDashboard,
@@ -22,6 +24,11 @@ import {
 import { expectOutage } from './tab.ts'
 
 const joinDashboard = shareDashboard()
+
+test('a list, its download and its bulk actions have one filter', async (t) => {
+  const shown = await joinDashboard(t, { receiver: { respond: () => ({ status: 400 }) } })
+  if (shown !== undefined) await runSteps(t, shown, filterSteps)
+})
 
 test('a task shows a handler that overruns, and a success that came too late', async (t) => {
   const shown = await joinDashboard(t)

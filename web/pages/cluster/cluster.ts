@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useContext } from 'preact/hooks'
-import { apiEvents, get, invoke, path } from '#web/api/api'
+import { apiEvents, get, invoke, path, post } from '#web/api/api'
 import { ActivityCharts } from './activity.ts'
 import { renderCauses } from './causes.ts'
 import { pauseCluster } from './pause.ts'
@@ -137,6 +137,16 @@ function renderLoad({ threadUtilization = 0, inPeak, postponedWork = 0 }: Node):
   ]
 }
 
+/** A drain is harmless, but it usually precedes a stop, so this warns as `schedctl` does. */
+async function describeDrain(id: number | undefined): Promise<string> {
+  const { findings = [] } = await get<'GetClusterStatusResponse'>('/v1/cluster/status')
+  const obstacles = findings.filter(({ blocksRestart, nodeId }) => blocksRestart && nodeId !== id)
+  const effect = `Node ${id} will hand over all leadership`
+  if (obstacles.length === 0) return `${effect}, so that it can be stopped.`
+  const causes = obstacles.map(({ message }) => message).join('; ')
+  return `${effect}. Stopping it now may take the cluster down: ${causes}.`
+}
+
 function renderDrainButton({ nodeId, state }: Node, after: Reload): ComponentChildren {
   const id = String(nodeId)
   const at = path`/v1/cluster/nodes/${id}`
@@ -145,9 +155,12 @@ function renderDrainButton({ nodeId, state }: Node, after: Reload): ComponentChi
     return h(Action, {
       label: 'Drain',
       name: `Drain node ${id}`,
-      question: `Node ${id} will hand over all leadership, so that it can be stopped.`,
+      question: () => describeDrain(nodeId),
       command: schedctl('node drain', [id]),
-      act: invoke(`${at}:drain`, `Node ${id} is draining.`),
+      async act(requestId) {
+        const { operation } = await post<'DrainNodeResponse'>(`${at}:drain`, { requestId })
+        return { operations: [operation], done: () => `The drain of node ${id} has ended.` }
+      },
       after,
     })
   }

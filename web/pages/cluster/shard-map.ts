@@ -1,7 +1,7 @@
 // A table that shows which nodes hold each shard's replicas, and in which Raft role.
 
 import { type ComponentChildren, h } from 'preact'
-import { newRequestId, path, post } from '#web/api/api'
+import { path, post } from '#web/api/api'
 import { Action } from '#web/controls/controls'
 import { count, describeTransfer, durationMs, formatSpan } from '#web/text/format'
 import type { Message } from '#web/messages'
@@ -87,8 +87,8 @@ function renderReplica(
     question: `Node ${nodeId} will become the leader of ${group}.`,
     command: schedctl('shard transfer-leader', [String(shardId)], { to: nodeId }),
     after: changed,
-    act: async () => {
-      const request = { targetNodeId: nodeId, requestId: newRequestId() }
+    act: async (requestId) => {
+      const request = { targetNodeId: nodeId, requestId }
       await post<'TransferLeaderResponse'>(at, request)
       return `Node ${nodeId} leads now.`
     },

@@ -2,7 +2,7 @@
 // other tab lists the individual dead letters.
 
 import { type ComponentChildren, h } from 'preact'
-import { get, invoke, path } from '#web/api/api'
+import { get, path } from '#web/api/api'
 import {
   Action,
   callout,
@@ -26,16 +26,15 @@ import { cancel, purge, retry } from '../operations/bulk-kinds.ts'
 import { SelectedActions } from '../operations/bulk-selected.ts'
 import { OperationProgress } from '../operations/progress.ts'
 import { firstPage, pagedCard } from '#web/controls/paged'
-import { type Range, readRange } from '#web/controls/range'
+import { type Bounds, type Range, readRange } from '#web/controls/range'
 import { linkTo, type Route } from '#web/browser/route'
-import { schedctl } from '#web/text/schedctl'
 import type { PageProps } from '#web/api/session'
 import type { Column } from '#web/elements/table'
 import { idOf, nameCell, noteLine, taskColumns, timeCell } from '../tasks/parts/cells.ts'
 import { FilterBar, withPayloadSearches } from '../tasks/parts/filter-bar.ts'
 import { type Filter, parseTaskFilter, toTaskQuery, withTimeRange } from '../tasks/parts/filter.ts'
-import { describeRepeat } from '../tasks/parts/task-actions.ts'
-import { type Bounds, useRangedPages } from '../tasks/parts/ranged-pages.ts'
+import { buildTaskAction, describeRepeat } from '../tasks/parts/task-actions.ts'
+import { useRangedPages } from '../tasks/parts/ranged-pages.ts'
 import { plural } from '#web/text/wording'
 
 const isList = ({ page: name, query }: Route): boolean =>
@@ -59,6 +58,7 @@ const buildFilter = ({ query }: Route, bounds: Bounds): Filter =>
   withTimeRange(parseTaskFilter({ ...query, states: '' }), 'endTime', bounds)
 
 interface FrameView {
+  /** Also true while the list loads, because a click on a button can be what reloads it. */
   readonly hasDead: boolean
   readonly reload: () => Promise<void>
   readonly download?: ComponentChildren
@@ -142,7 +142,7 @@ function Groups(props: ViewProps): ComponentChildren {
   const none = h('div', { class: 'card' }, empty('No failures', others))
   return renderFailuresPage(
     props,
-    { hasDead: shownCount > 0, reload },
+    { hasDead: value === undefined || shownCount > 0, reload },
     lowerBound &&
       callout(
         'warn',
@@ -220,9 +220,10 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     itemsOf: ({ deadLetters }) => deadLetters?.map(({ task = {} }) => task),
     columns: taskColumns,
   })
+  const hasDead = paged.items?.length !== 0
   return renderFailuresPage(
     props,
-    { hasDead: rows.length > 0, reload, download: rows.length > 0 && download },
+    { hasDead, reload, download: hasDead && download },
     pagedCard(paged, () => table(rows, options, columns)),
     h(SelectedActions, {
       route,
@@ -270,17 +271,9 @@ function retryColumn({ route, session }: PageProps, after: () => Promise<void>):
       return h(RetryMembers, { route, name: `Retry members of ${id}`, of: { task: row }, after })
     }
     const question = describeRepeat(row)
-    // Whoever confirms the warning forces the retry, which the server would refuse.
-    const forced = question === undefined ? {} : { force: true }
-    // Use the same API call as the task's page, so that both buttons require the same role.
-    const act = invoke(
-      path`/v1/namespaces/${namespace}/tasks/${id}:retry`,
-      `Retrying ${id}.`,
-      forced,
-    )
-    const command = schedctl('task retry', [id], { namespace, ...forced })
-    const warning = question !== undefined && { question }
-    return h(Action, { label: 'Retry', name: `Retry ${id}`, command, after, act, ...warning })
+    const action = buildTaskAction(row, 'retry', `Retrying ${id}.`)
+    const look = { label: 'Retry', name: `Retry ${id}` }
+    return h(Action, { ...action, ...look, after, ...(question && { question }) })
   }
   return { title: '', isActions: true, cell }
 }

@@ -3,10 +3,12 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { get, newRequestId, path, post } from '#web/api/api'
+import type { Outcome } from '#web/api/actions'
+import { get, path, post } from '#web/api/api'
 import { Action } from '#web/controls/controls'
 import type { Task } from '#web/messages'
 import { retry } from '../operations/bulk-kinds.ts'
+import { describeEnd, type Operation } from '../operations/operation-words.ts'
 import { watchOperation } from '../operations/progress.ts'
 import type { Route } from '#web/browser/route'
 import { schedctl } from '#web/text/schedctl'
@@ -43,14 +45,16 @@ export function RetryMembers({ route, name, of, after }: MembersProps): Componen
       `The tasks that waited for them then resume.${isCut ? ' Repeat this for the others.' : ''}`
     )
   }
-  const act = async (): Promise<string> => {
-    for (const parentId of ids) {
+  const act = async (requestId: string): Promise<Outcome> => {
+    const operations: Operation[] = []
+    for (const [i, parentId] of ids.entries()) {
       const filter = { parentId, includeDescendants: true }
-      const request = { filter, options: { maxPerSecond: rate, requestId: newRequestId() } }
+      const request = { filter, options: { maxPerSecond: rate, requestId: `${requestId}-${i}` } }
       const answer = await post<'RedriveDeadLettersResponse'>(at + retry.all.path, request)
       watchOperation(answer.operation ?? {}, `Members of ${parentId}`)
+      operations.push(answer.operation ?? {})
     }
-    return `Started: the failed members of ${plural(ids.length, 'group')} will be retried.`
+    return { operations, done: describeEnd(retry) }
   }
   const command = ids
     .map((parent) => schedctl('dlq redrive', [], { namespace, parent, rate }))

@@ -5,6 +5,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { type ButtonLook, buildButtonAttributes } from '#web/controls/action'
+import { assertSucceeded, type Outcome } from '#web/api/actions'
 import { failureText, get, path, post } from '#web/api/api'
 import { type Field, FieldError, Form, type FormProps, type Values } from '#web/controls/form'
 import type { Message } from '#web/messages'
@@ -12,11 +13,12 @@ import { notify } from '#web/elements/notices'
 import type { Route } from '#web/browser/route'
 import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/parts/filter.ts'
 import { parseNumberField } from '#web/controls/form-input'
+import { describeFilter } from '#web/text/filter-words'
 import { plural } from '#web/text/wording'
-import { cancel, type FilterKind, fixFields, retry, unfinished } from './bulk-kinds.ts'
+import { cancel, type FilterKind, fixFields, retry } from './bulk-kinds.ts'
 import { forceField } from '../tasks/parts/task-actions.ts'
 import { countSnoozed } from '../tasks/parts/state-chips.ts'
-import { formatNotes } from './operation-words.ts'
+import { describeEnd, formatNotes } from './operation-words.ts'
 import { rerun } from './policy-kinds.ts'
 import { watchOperation } from './progress.ts'
 
@@ -28,6 +30,8 @@ interface BulkProps extends ButtonLook {
   readonly filter: Filter
   /** A description of the filter, for pages that do not show the filter itself. */
   readonly subject?: string
+  /** Replaces the dialog's title, and proposes no bound, because the action means "all of them". */
+  readonly wholeTitle?: string
   readonly after?: (() => unknown) | undefined
 }
 
@@ -50,8 +54,9 @@ const noBound = Number.MAX_SAFE_INTEGER
 
 export function BulkButton(props: BulkProps): ComponentChildren {
   const [found, setFound] = useState<Counted>()
+  const [isCounting, setCounting] = useState(false)
   const open = (answer: Counted): void => {
-    if (answer.amount > 0 || answer.isLowerBound) setFound(answer)
+    if (answer.amount > 0 || answer.isLowerBound || answer.offersForce) setFound(answer)
     else
       notify(
         [`No matching ${props.kind.noun} can be ${props.kind.done}.`, ...(answer.notes ?? [])].join(
@@ -59,29 +64,32 @@ export function BulkButton(props: BulkProps): ComponentChildren {
         ),
       )
   }
-  const onClick = (): void =>
-    void countMatchingTasks(props).then(open, (error: unknown) => notify(failureText(error), true))
+  const onClick = (): void => {
+    if (isCounting) return
+    setCounting(true)
+    void countMatchingTasks(props)
+      .then(open, (error: unknown) => notify(failureText(error), true))
+      .finally(() => setCounting(false))
+  }
   return [
-    h('button', { ...buildButtonAttributes(props), onClick }, props.label),
+    h(
+      'button',
+      { ...buildButtonAttributes(props), 'aria-disabled': isCounting, onClick },
+      props.label,
+    ),
     found && h(Form, { ...buildConfirmationForm(props, found), close: () => setFound(undefined) }),
   ]
 }
 
 async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise<Counted> {
-  const filter =
-    kind === retry ? await limitToExistingDeadLetters(route, props.filter) : props.filter
-  if (kind === rerun || (kind === cancel && filter.scheduleId)) {
-    return await countByDryRun(route, kind, filter)
-  }
+  if (kind === rerun || kind === cancel) return await countByDryRun(route, kind, props.filter)
+  const filter = await limitToExisting(route, kind, props.filter)
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
-  const answer = await get<'CountTasksResponse'>(at, { ...toTaskQuery(filter), ...ofKind })
-  // A bulk cancel leaves dead letters alone, unless its filter asks for them.
-  const namesFailed =
-    filter.states?.includes('TASK_STATE_FAILED') || filter.deadLetterReasons?.length
-  const states = kind === cancel && !namesFailed ? unfinished : kind.states
+  // Without the cut-off, the server can often count without a scan.
+  const answer = await get<'CountTasksResponse'>(at, { ...toTaskQuery(props.filter), ...ofKind })
   const amount = (answer.byState ?? [])
-    .filter(({ state = '' }) => states.test(state))
+    .filter(({ state = '' }) => kind.states.test(state))
     .reduce((sum, { count = 0 }) => sum + Number(count), 0)
   const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
   const notes =
@@ -92,7 +100,8 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
     : counted
 }
 
-const forcibleCodes = /^(?:COMPENSATED|OUTCOME_FORGOTTEN)/
+const hasForcible = ({ notes = [] }: Message<'Operation'>): boolean =>
+  notes.some(({ code = '' }) => /^(?:COMPENSATED|OUTCOME_FORGOTTEN)/.test(code))
 
 /**
  * Asks a dry run what a retry leaves out. Its count is no bound, because the form can change that.
@@ -101,8 +110,7 @@ async function checkHazards(route: Route, filter: Filter): Promise<Partial<Count
   const operation = await runDry(route, retry, filter)
   if (operation.state !== 'OPERATION_STATE_SUCCEEDED')
     return { notes: ['Not all could be checked in time. Any that would do harm are left out.'] }
-  const offersForce = operation.notes?.some(({ code = '' }) => forcibleCodes.test(code)) === true
-  return { notes: formatNotes(operation), offersForce }
+  return { notes: formatNotes(operation), offersForce: hasForcible(operation) }
 }
 
 async function runDry(
@@ -112,12 +120,15 @@ async function runDry(
 ): Promise<Message<'Operation'>> {
   const at = path`/v1/namespaces/${namespace}/` + kind.all.path
   const request = { filter, options: { dryRun: true } }
-  return (await post<'BulkCancelTasksResponse'>(at, request)).operation ?? {}
+  const { operation = {} } = await post<'BulkCancelTasksResponse'>(at, request)
+  if (operation.error) assertSucceeded(operation)
+  return operation
 }
 
 /**
  * Counts the affected tasks where the ordinary count would be wrong. A cancel also affects a
- * schedule's buffered runs, and a rerun leaves out some of the tasks that match.
+ * schedule's buffered runs, and a rerun leaves out some of the tasks that match. Tasks that
+ * arrive or end after the dry run are left alone.
  */
 async function countByDryRun(route: Route, kind: FilterKind, filter: Filter): Promise<Counted> {
   const operation = await runDry(route, kind, filter)
@@ -125,22 +136,39 @@ async function countByDryRun(route: Route, kind: FilterKind, filter: Filter): Pr
   // The bound of a rerun also counts the children that the copies will start.
   const started = operation.notes?.find(({ code }) => code === 'STARTED_AGAIN')
   const amount = Number(operation.totalCount ?? 0) + Number(started?.count ?? 0)
-  return { amount, isLowerBound, filter, notes: formatNotes(operation) }
+  return {
+    amount,
+    isLowerBound,
+    filter: cutOff(filter, kind === rerun ? 'endTime' : 'createTime', operation.createTime),
+    notes: formatNotes(operation),
+    offersForce: hasForcible(operation),
+  }
 }
 
 /**
- * Restricts the filter to the dead letters that exist now. More keep arriving while a receiver is
- * down, and they would exceed the bound. The cut-off is taken from the newest dead letter, because
- * the browser's clock may be wrong.
+ * Restricts the filter to the tasks or dead letters that exist now. More may keep arriving, which
+ * the user has not agreed to change, and which would exceed the bound. The cut-off is taken from
+ * the newest one, because the browser's clock may be wrong.
  */
-async function limitToExistingDeadLetters({ namespace }: Route, filter: Filter): Promise<Filter> {
+async function limitToExisting(route: Route, kind: FilterKind, filter: Filter): Promise<Filter> {
+  const at = path`/v1/namespaces/${route.namespace}/`
+  if (kind.noun === 'task') {
+    const query = { orderBy: 'create_time desc', pageSize: '1' }
+    // The server refuses this order while it builds its index. Then the bound alone protects.
+    const page = await get<'ListTasksResponse'>(`${at}tasks`, query).catch(() => undefined)
+    return cutOff(filter, 'createTime', page?.tasks?.[0]?.createTime)
+  }
   const { states: _, retryingKinds: __, ...ofDeadLetters } = filter
   const query = { ...toTaskQuery(ofDeadLetters), pageSize: '1' }
-  const at = path`/v1/namespaces/${namespace}/deadLetters`
-  const [newest] = (await get<'ListDeadLettersResponse'>(at, query)).deadLetters ?? []
-  if (newest?.task?.endTime === undefined) return filter
-  const until = new Date(Date.parse(newest.task.endTime) + 1).toISOString()
-  return { ...filter, endTime: { ...filter.endTime, until } }
+  const { deadLetters } = await get<'ListDeadLettersResponse'>(`${at}deadLetters`, query)
+  return cutOff(filter, 'endTime', deadLetters?.[0]?.task?.endTime)
+}
+
+/** Leaves out what comes after the time `last`. It never widens the filter. */
+function cutOff(filter: Filter, field: 'createTime' | 'endTime', last?: string): Filter {
+  if (last === undefined) return filter
+  const untilMs = Math.min(Date.parse(last) + 1, Date.parse(filter[field]?.until ?? '') || Infinity)
+  return { ...filter, [field]: { ...filter[field], until: new Date(untilMs).toISOString() } }
 }
 
 const rateField: Field = { name: 'rate', label: 'Per second', api: 'maxPerSecond', isHalf: true }
@@ -160,7 +188,7 @@ function parseBound(values: Values): number {
 }
 
 function buildConfirmationForm(
-  { route, kind, subject, after }: BulkProps,
+  { route, kind, subject, wholeTitle, after }: BulkProps,
   found: Counted,
 ): Omit<FormProps, 'close'> {
   const { namespace } = route
@@ -168,7 +196,7 @@ function buildConfirmationForm(
   const { amount, isLowerBound, filter } = found
   const many = `${isLowerBound ? 'At least ' : ''}${plural(amount, noun)}`
   const perSecond = String(all.perSecond ?? '')
-  const send = async (values: Values, requestId: string): Promise<string> => {
+  const send = async (values: Values, requestId: string): Promise<Outcome> => {
     const options = {
       maxPerSecond: parseNumberField('rate', values['rate']),
       maxAffected: String(parseBound(values)),
@@ -180,10 +208,10 @@ function buildConfirmationForm(
     const { operation = {} } = await post<'BulkRunTasksResponse'>(at, request)
     watchOperation(operation, subject)
     await after?.()
-    return `Started: ${many.toLowerCase()} will be ${done}.`
+    return { operations: [operation], done: describeEnd(kind) }
   }
   return {
-    title: `${verb} all matching ${noun}s`,
+    title: wholeTitle ?? `${verb} all matching ${noun}s`,
     // Keep a separate draft for each filter, so that a new URL that was typed for one set of tasks
     // does not reappear for another.
     subject: subject ?? JSON.stringify(route.query),
@@ -194,16 +222,21 @@ function buildConfirmationForm(
       kind.groupNote && ` ${kind.groupNote}`,
       kind.all.note && ` ${kind.all.note}`,
       found.notes?.map((note) => ` ${note}`),
+      h('p', null, describeFilter(namespace, toTaskFilterOptions(filter))),
     ],
     isDangerous,
     fields: [
-      ...(found.offersForce ? [forceField] : []),
+      // The dry run has refused these tasks.
+      { ...forceField, offeredAfter: () => found.offersForce === true },
       ...(kind.fields ?? []),
       { ...rateField, hint: perSecond || 'no limit' },
       maxField,
       ...(kind === retry ? fixFields : []),
     ],
-    initial: { rate: perSecond, max: isLowerBound ? '' : String(amount) },
+    initial: {
+      rate: perSecond,
+      max: isLowerBound || wholeTitle || amount === 0 ? '' : String(amount),
+    },
     command(values) {
       const { rate, max, reason } = values
       return all.command({ namespace, ...toTaskFilterOptions(filter), rate, max, reason }, values)

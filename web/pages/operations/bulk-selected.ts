@@ -10,7 +10,7 @@ import { count } from '#web/text/format'
 import type { Task } from '#web/messages'
 import type { PageProps } from '#web/api/session'
 import { plural } from '#web/text/wording'
-import { forceField } from '../tasks/parts/task-actions.ts'
+import { forceField, isRepairRefused } from '../tasks/parts/task-actions.ts'
 import type { BulkKind } from './bulk-kinds.ts'
 
 const callsAtOnceMax = 4
@@ -30,8 +30,6 @@ interface Batch {
   readonly tasks: readonly Task[]
   readonly changed: Set<string>
   readonly unchanged: Set<string>
-  /** The server's reasons for refusing retries in the last round. */
-  refusals: string[]
   isStopped: boolean
 }
 
@@ -50,7 +48,6 @@ export function SelectedActions(props: SelectedProps): ComponentChildren {
         tasks,
         changed: new Set(),
         unchanged: new Set(),
-        refusals: [],
         isStopped: false,
       })
     const look = { type: 'button', class: kind.isDangerous ? 'dangerous' : '' } as const
@@ -80,7 +77,6 @@ function BatchForm(props: {
   const { kind, tasks } = batch
   const { verb, noun, done, isDangerous = false } = kind
   const [doneCount, setDoneCount] = useState(0)
-  const [offersForce, setOffersForce] = useState(false)
   const many = plural(tasks.length, noun)
   const ids = tasks.map(({ taskId = '' }) => taskId)
   const progress = [
@@ -92,15 +88,13 @@ function BatchForm(props: {
   const warning = isDangerous ? ' This cannot be undone.' : ''
   return h(Form, {
     title: `${verb} the selected ${noun}s`,
+    subject: ids.join(),
     button: `${verb} ${many}`,
     intro: doneCount > 0 ? progress : `${many} will be ${done}.${warning}${note}`,
     isDangerous,
-    fields: offersForce ? [forceField] : (kind.fields ?? []),
+    fields: [forceField, ...(kind.fields ?? [])],
     command: (values) => kind.each.command(ids, namespace, values),
-    send: (values, requestId) =>
-      changeEach(batch, { values, requestId }, setDoneCount).finally(() =>
-        setOffersForce(batch.refusals.length > 0),
-      ),
+    send: (values, requestId) => changeEach(batch, { values, requestId }, setDoneCount),
     close,
   })
 }
@@ -117,7 +111,7 @@ async function changeEach(
   const { kind, tasks, changed, unchanged } = batch
   const left = tasks.filter(({ taskId = '' }) => !changed.has(taskId) && !unchanged.has(taskId))
   const errors: unknown[] = []
-  batch.refusals = []
+  const refusals: string[] = []
   const work = async (): Promise<void> => {
     for (let task = left.shift(); task && !batch.isStopped && !errors[0]; task = left.shift()) {
       const { taskId = '' } = task
@@ -129,8 +123,7 @@ async function changeEach(
         )
         ;(isChanged ? changed : unchanged).add(taskId)
       } catch (error) {
-        if (error instanceof ApiError && error.reason === 'REPAIR_REFUSED')
-          batch.refusals.push(failureText(error))
+        if (isRepairRefused(error)) refusals.push(failureText(error))
         else if (error instanceof ApiError && conflictStatuses.includes(error.status))
           unchanged.add(taskId)
         else errors.push(error)
@@ -141,9 +134,13 @@ async function changeEach(
   await Promise.all(Array.from({ length: callsAtOnceMax }, work))
   const summary = `${plural(changed.size, kind.noun)} ${kind.done}.`
   if (errors.length > 0) {
-    throw changed.size === 0 ? errors[0] : new Error(`${summary} ${failureText(errors[0])}`)
+    const [cause] = errors
+    throw changed.size === 0 ? cause : new Error(`${summary} ${failureText(cause)}`, { cause })
   }
-  if (batch.refusals.length > 0) throw new Error([summary, ...batch.refusals].join(' '))
+  if (refusals.length > 0) {
+    const refusal = new ApiError('FAILED_PRECONDITION', [summary, ...refusals].join(' '))
+    throw Object.assign(refusal, { reason: 'REPAIR_REFUSED' })
+  }
   if (unchanged.size === 0) return summary
   return `${summary} ${count(unchanged.size)} had changed meanwhile: left out.`
 }

@@ -3,6 +3,7 @@
 import { findOperationWords } from '#proto/fields'
 import { count, describeTransfer, formatEnum } from '#web/text/format'
 import type { Message } from '#web/messages'
+import { plural } from '#web/text/wording'
 import { sentence } from '../tasks/parts/words.ts'
 
 export type Operation = Message<'Operation'>
@@ -29,6 +30,12 @@ export function formatNotes({ notes = [] }: Operation): string[] {
     return `${count(amount)} ${message}${ids}.`
   })
 }
+
+/** Returns a function that words the notice of an operation that has succeeded. */
+export const describeEnd =
+  ({ noun, done }: { readonly noun: string; readonly done: string }) =>
+  (ended: Operation): string =>
+    [`${plural(ended.succeededCount, noun)} ${done}.`, ...formatNotes(ended)].join(' ')
 
 export function progressText(operation: Operation): string {
   const { kind = '', totalCount, succeededCount, unchangedCount, failedCount, error } = operation

@@ -1,7 +1,7 @@
 // The elements that show a bulk operation: its title, state, progress bar and stop button.
 
 import { type ComponentChildren, h } from 'preact'
-import { newRequestId, path, post } from '#web/api/api'
+import { path, post } from '#web/api/api'
 import { Action, meter, pill } from '#web/controls/controls'
 import { formatEnum } from '#web/text/format'
 import { schedctl } from '#web/text/schedctl'
@@ -60,9 +60,9 @@ export function stopButton(
   if (!isActive(operation) || operation.stopping === true || !mayStop(session, operation))
     return null
   const { operationId = '' } = operation
-  const act = async (): Promise<string> => {
+  const act = async (requestId: string): Promise<string> => {
     const at = path`/v1/operations/${operationId}:cancel`
-    const answer = await post<'CancelOperationResponse'>(at, { requestId: newRequestId() })
+    const answer = await post<'CancelOperationResponse'>(at, { requestId })
     const { operation: now = {} } = answer
     if (isActive(now)) return 'Stopping after the current batch. What was done stays done.'
     const isStopped = now.state === 'OPERATION_STATE_CANCELLED'

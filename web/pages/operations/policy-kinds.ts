@@ -3,6 +3,7 @@
 
 import { schedctl } from '#web/text/schedctl'
 import { buildPolicyChange, policyFields, readPolicyOptions } from '../tasks/parts/policy-fields.ts'
+import { readForce } from '../tasks/parts/task-actions.ts'
 import { type FilterKind, unfinished } from './bulk-kinds.ts'
 
 export const rerun: FilterKind = {
@@ -17,9 +18,13 @@ export const rerun: FilterKind = {
     path: 'tasks:bulkRerun',
     note: 'Cancelled and expired tasks are copied only if you have chosen those states.',
     perSecond: 10,
-    request: (values) => buildPolicyChange(values) ?? {},
+    request: (values) => ({ ...buildPolicyChange(values), ...readForce(values) }),
     command: (options, values) =>
-      schedctl('task rerun', [], { ...options, ...readPolicyOptions(values) }),
+      schedctl('task rerun', [], {
+        ...options,
+        ...readPolicyOptions(values),
+        ...readForce(values),
+      }),
   },
 }
 

@@ -1,15 +1,15 @@
 // The buttons that pause, drain, purge and delete a queue.
 
 import { type ComponentChildren, h } from 'preact'
-import { useRef } from 'preact/hooks'
-import { invoke, newRequestId, post, remove } from '#web/api/api'
+import { invoke, post, remove } from '#web/api/api'
 import { Action } from '#web/controls/controls'
 import { type Field, FormButton, type FormProps, type Values } from '#web/controls/form'
 import { buildResourceCommand, pathOf } from '#web/resources/kind'
 import { go, type Route } from '#web/browser/route'
 import type { CommandOptions } from '#web/text/schedctl'
 import { sendPause } from '#web/api/second-pause'
-import { plural } from '#web/text/wording'
+import { BulkButton } from '../operations/bulk-all.ts'
+import { cancel } from '../operations/bulk-kinds.ts'
 import { type Queue, queueKind } from './queue-kind.ts'
 
 const reason: Field = { name: 'reason', label: 'Reason', help: 'Shown to everybody who looks.' }
@@ -38,10 +38,7 @@ export interface Pausable {
 export function pauseButton(of: Pausable): ComponentChildren {
   const { name, at, request, isQuiet = false } = of
   if (of.isPaused) {
-    const act = async (): Promise<string> => {
-      await post(`${at}:resume`, { ...request, requestId: newRequestId() })
-      return `Resumed ${name}.`
-    }
+    const act = invoke(`${at}:resume`, `Resumed ${name}.`, request)
     const look = { label: 'Resume', name: `Resume ${name}`, isQuiet, isMain: !isQuiet }
     return h(Action, { ...look, act, command: of.command('resume') })
   }
@@ -99,62 +96,44 @@ export function drainButton(queue: Queue): ComponentChildren {
   return h(FormButton, { label: 'Drain', form })
 }
 
-const tasks = (amount: number): string => plural(amount, 'task')
-
-async function countWaitingTasks(queue: Queue): Promise<number> {
-  const at = `${pathOf(queueKind, queue)}:purge`
-  const { operation } = await post<'PurgeQueueResponse'>(at, { options: { dryRun: true } })
-  return Number(operation?.totalCount ?? 0)
+/**
+ * Renders the button that cancels a queue's backlog. It is a bulk cancel, because PurgeQueue takes
+ * no filter, and so could not spare the tasks that arrive after the user has seen the count.
+ */
+export function purgeButton({ queueId = '' }: Queue, route: Route): ComponentChildren {
+  const name = `Purge queue ${queueId}`
+  return h(BulkButton, {
+    label: 'Purge',
+    name,
+    wholeTitle: name,
+    isDangerous: true,
+    route,
+    kind: cancel,
+    filter: {
+      queues: [queueId],
+      states: ['TASK_STATE_PENDING', 'TASK_STATE_READY', 'TASK_STATE_RETRYING'],
+    },
+  })
 }
 
-/**
- * A button that cancels a queue's waiting tasks. It counts them first, and cancels no more than the
- * number that the user confirmed.
- */
-export function PurgeButton({ queue }: { readonly queue: Queue }): ComponentChildren {
-  const agreed = useRef(0)
-  const question = async (): Promise<string> => {
-    agreed.current = await countWaitingTasks(queue)
-    // Stop here, because the server would interpret `maxAffected: 0` as "no limit".
-    if (agreed.current === 0) throw new Error(`No task waits in ${queue.queueId}.`)
-    const waiting = `${tasks(agreed.current)} waiting in ${queue.queueId}`
-    return `This cancels the ${waiting}, due or not. Undoing it needs "schedctl op undo".`
-  }
-  const act = async (): Promise<string> => {
-    const options = { maxAffected: agreed.current, requestId: newRequestId() }
-    await post(`${pathOf(queueKind, queue)}:purge`, { options })
-    return `Cancelling ${tasks(agreed.current)}. Operations shows the progress.`
-  }
-  const command = buildResourceCommand(queueKind, queue, 'purge')
-  const look = { label: 'Purge', name: `Purge queue ${queue.queueId}`, isDangerous: true }
-  return h(Action, { ...look, question, act, command })
-}
-
-/**
- * Renders the Delete button. It does not force the deletion, so the server refuses while the queue
- * has unfinished tasks or dead letters.
- */
 export function deleteQueueButton(queue: Queue, route: Route): ComponentChildren {
-  const { queueId = '', stats } = queue
-  const question = async (): Promise<string> => {
-    const waiting = await countWaitingTasks(queue)
-    if (waiting > 0)
-      throw new Error(`${queueId} still has ${tasks(waiting)}. Drain or purge it first.`)
-    const dead = Number(stats?.deadLetterCount ?? 0)
-    if (dead > 0)
-      throw new Error(`${queueId} still has ${plural(dead, 'dead letter')}. Retry or delete them.`)
-    return `No task waits in ${queueId}. Its limits and defaults are lost.`
-  }
-  const act = async (): Promise<string> => {
-    await remove(pathOf(queueKind, queue), { requestId: newRequestId() })
-    go(route, { page: 'queues' })
-    return `Deleted queue ${queueId}.`
-  }
-  const look = { label: 'Delete', name: `Delete queue ${queueId}`, isDangerous: true }
+  const { queueId = '' } = queue
   return h(Action, {
-    ...look,
-    question,
-    act,
+    label: 'Delete',
+    name: `Delete queue ${queueId}`,
+    isDangerous: true,
+    question: `The limits and defaults of ${queueId} are lost. It is deleted only if it is empty.`,
     command: buildResourceCommand(queueKind, queue, 'delete'),
+    override: {
+      // A queue that schedules use is refused with the same code, but no option overrides that.
+      after: ({ serverMessage }) => serverMessage.endsWith('with force'),
+      effect: 'Deleting it anyway cancels all its tasks and dead letters.',
+    },
+    async act(requestId, force) {
+      const query = { requestId, force: String(force) }
+      const { operation } = await remove<'DeleteQueueResponse'>(pathOf(queueKind, queue), query)
+      go(route, { page: 'queues' })
+      return { operations: [operation], done: () => `Deleted queue ${queueId}.` }
+    },
   })
 }

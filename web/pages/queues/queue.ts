@@ -27,7 +27,7 @@ import {
   deleteQueueButton,
   drainButton,
   pauseQueueButton,
-  PurgeButton,
+  purgeButton,
   undrainButton,
 } from './queue-actions.ts'
 import { limits, type Queue, queueKind } from './queue-kind.ts'
@@ -49,7 +49,7 @@ export function QueuePage({ route, session }: PageProps): ComponentChildren {
   const at = pathOf(queueKind, { namespace, queueId: id })
   const { value, error } = useFresh(at, 2_000, () => get<'GetQueueResponse'>(at))
   const queue = value?.queue
-  if (queue === undefined || error?.status === 'NOT_FOUND') return pendingPage(error)
+  if (queue === undefined) return pendingPage(error)
   const { pause, drain, stats } = queue
   const mayChange = session.mayCall(queueKind.changedBy, namespace)
   const back = { href: linkTo(route, { page: 'queues' }), label: 'Queues' }
@@ -86,7 +86,7 @@ function renderActions(queue: Queue, route: Route): ComponentChildren {
       Menu,
       { label: 'More' },
       queue.drain === undefined && drainButton(queue),
-      h(PurgeButton, { queue }),
+      purgeButton(queue, route),
       queue.queueId !== 'default' && deleteQueueButton(queue, route),
     ),
   ]

@@ -2,7 +2,7 @@
 // delivered to, and the URLs that are disabled.
 
 import { type ComponentChildren, h } from 'preact'
-import { get, newRequestId, path, post } from '#web/api/api'
+import { get, path, post } from '#web/api/api'
 import {
   Action,
   callout,
@@ -290,9 +290,9 @@ function disabledTable(
       name: `Enable again: ${url}`,
       command: schedctl('target enable', [url], { namespace, credential }),
       after,
-      async act() {
+      async act(requestId) {
         const at = path`/v1/namespaces/${namespace}/disabledTargets:enable`
-        await post(at, { url, credential, requestId: newRequestId() })
+        await post(at, { url, credential, requestId })
         return 'Enabled. Tasks that failed meanwhile are under Failures, to be retried.'
       },
     })

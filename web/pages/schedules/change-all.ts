@@ -9,10 +9,17 @@ import { Menu } from '#web/controls/controls'
 import { Form, type FormProps } from '#web/controls/form'
 import type { Message } from '#web/messages'
 import { notify } from '#web/elements/notices'
+import { describeEnd } from '../operations/operation-words.ts'
 import { watchOperation } from '../operations/progress.ts'
+import { describeFilter } from '#web/text/filter-words'
 import { schedctl } from '#web/text/schedctl'
 import { plural } from '#web/text/wording'
-import { type ScheduleFilter, toScheduleFilterOptions, toScheduleQuery } from './schedule-filter.ts'
+import {
+  listScheduleTerms,
+  type ScheduleFilter,
+  toScheduleFilterOptions,
+  toScheduleQuery,
+} from './schedule-filter.ts'
 
 interface Change {
   readonly verb: 'Pause' | 'Resume' | 'Delete'
@@ -30,7 +37,8 @@ const changes: readonly Change[] = [
   { verb: 'Resume', state: 'SCHEDULE_STATE_PAUSED', effect: 'The runs of the pause stay skipped.' },
   {
     verb: 'Delete',
-    effect: 'Runs that are not over will go on. Undoing it needs continuous backup.',
+    effect:
+      'Buffered runs are dropped, and runs under way go on. Undoing it needs continuous backup.',
   },
 ]
 
@@ -80,7 +88,11 @@ function buildConfirmationForm(
   return {
     title: `${verb} all matching schedules`,
     button: `${verb} ${many}`,
-    intro: `${many} will be ${done}. ${effect}`,
+    subject: JSON.stringify(filter),
+    intro: [
+      `${many} will be ${done}. ${effect}`,
+      h('p', null, describeFilter(namespace, listScheduleTerms(filter))),
+    ],
     isDangerous: verb === 'Delete',
     fields: verb === 'Pause' ? [{ name: 'reason', label: 'Reason' }] : [],
     command: ({ reason }) => schedctl(`schedule ${verb.toLowerCase()}`, [], { ...options, reason }),
@@ -89,7 +101,7 @@ function buildConfirmationForm(
       const request = { filter, options: { maxAffected: count, reason, requestId } }
       const { operation = {} } = await post<'BulkPauseSchedulesResponse'>(at, request)
       watchOperation(operation)
-      return `Started: ${many} will be ${done}.`
+      return { operations: [operation], done: describeEnd({ noun: 'schedule', done }) }
     },
   }
 }

@@ -3,7 +3,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import { ApiError, get, patch } from '#web/api/api'
+import { ApiError, get, changeAfterDryRun } from '#web/api/api'
 import { callout } from '#web/controls/controls'
 import { Form, type Values } from '#web/controls/form'
 import type { Schedule } from '#web/messages'
@@ -41,7 +41,10 @@ export function EditSchedule(props: {
     if (updateMask === '') return 'Nothing was changed.'
     const request = { schedule: { ...changes, etag: base.etag }, updateMask }
     try {
-      await patch(schedulePath(base), { ...request, requestId: `${requestId}-${base.version}` })
+      await changeAfterDryRun('PATCH', schedulePath(base), {
+        ...request,
+        requestId: `${requestId}-${base.version}`,
+      })
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 'ABORTED') throw error
       known.current = (await get<'GetScheduleResponse'>(schedulePath(base))).schedule ?? base

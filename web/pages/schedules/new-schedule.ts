@@ -1,7 +1,7 @@
 // The form for a new schedule, with a preview of its times.
 
 import { type ComponentChildren, h } from 'preact'
-import { path, post } from '#web/api/api'
+import { changeAfterDryRun, path } from '#web/api/api'
 import { type Field, FieldError, Form, type Values } from '#web/controls/form'
 import type { Schedule } from '#web/messages'
 import { go, type Route } from '#web/browser/route'
@@ -46,7 +46,10 @@ export function NewSchedule(props: {
       ...buildScheduleChange({}, values).schedule,
     }
     const at = path`/v1/namespaces/${namespace}/schedules`
-    const made = await post<'CreateScheduleResponse'>(at, { schedule, requestId })
+    const made = await changeAfterDryRun<'CreateScheduleResponse'>('POST', at, {
+      schedule,
+      requestId,
+    })
     const id = made.schedule?.scheduleId ?? ''
     go(route, { page: 'schedules', id })
     return `Schedule ${id} created.`

@@ -1,8 +1,10 @@
 // The buttons that run, pause, resume, backfill and delete a schedule.
 
 import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
 import { fieldAt } from '#proto/fields'
-import { get, invoke, newRequestId, path, post, remove } from '#web/api/api'
+import { assertSucceeded, type Outcome } from '#web/api/actions'
+import { get, invoke, path, post, remove } from '#web/api/api'
 import { Action, loaded } from '#web/controls/controls'
 import { assignErrorsToFields } from '#web/controls/form-fields'
 import { type Field, FormButton, type Values } from '#web/controls/form'
@@ -19,6 +21,7 @@ import { schedctl } from '#web/text/schedctl'
 import { sendPause } from '#web/api/second-pause'
 import { plural } from '#web/text/wording'
 import { editableTime, zoneName } from '#web/text/zone'
+import { describeEnd, formatNotes, type Operation } from '../operations/operation-words.ts'
 
 export interface Subject {
   readonly schedule: Schedule
@@ -35,14 +38,17 @@ const buildScheduleCommand = (
 ): string => schedctl(`schedule ${verb}`, [scheduleId], { namespace, ...options })
 
 export function runNow({ schedule, after }: Subject): ComponentChildren {
-  const act = async (): Promise<string> => {
-    const request = { requestId: newRequestId() }
-    const { task } = await post<'TriggerScheduleResponse'>(
-      `${schedulePath(schedule)}:trigger`,
-      request,
-    )
-    if (task?.state !== 'TASK_STATE_SKIPPED') return 'Extra run started.'
-    throw new Error(`${schedule.scheduleId} skipped the run: ${skipText(task.skipReason)}.`)
+  const act = async (requestId: string): Promise<string> => {
+    const at = `${schedulePath(schedule)}:trigger`
+    const { task = {} } = await post<'TriggerScheduleResponse'>(at, { requestId })
+    if (task.state === 'TASK_STATE_SKIPPED')
+      throw new Error(`${schedule.scheduleId} skipped the run: ${skipText(task.skipReason)}.`)
+    // The run may have to wait, for a pause or a limit, so the notice does not say that it started.
+    const queueId = task.queue || 'default'
+    const queueAt = path`/v1/namespaces/${schedule.namespace ?? ''}/queues/${queueId}`
+    const found = await get<'GetQueueResponse'>(queueAt).catch(() => undefined)
+    const isPaused = found?.queue?.state === 'QUEUE_STATE_PAUSED'
+    return `Extra run created.${isPaused ? ` It waits until queue ${queueId} is resumed.` : ''}`
   }
   return h(Action, {
     label: 'Run now',
@@ -112,6 +118,7 @@ const backfillFields: readonly Field[] = [
     label: 'Also run times without a record',
     type: 'checkbox',
     help: 'They may have run before, so this can repeat work.',
+    offeredAfter: (refusal) => refusal?.reason === 'BACKFILL_REFUSED',
   },
 ]
 
@@ -143,10 +150,14 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
       overlap: schedule.overlapPolicy === 'OVERLAP_POLICY_ALLOW_ALL' ? 'allow-all' : 'buffer-all',
     },
     preview: (values: Values) => h(BackfillCount, { at, values, timeZone }),
-    send: async (values: Values, requestId: string): Promise<string> => {
-      await post(at, { ...backfillRequest(values, timeZone), requestId })
+    send: async (values: Values, requestId: string): Promise<Outcome> => {
+      const request = backfillRequest(values, timeZone)
+      // The operation itself could refuse a long period after the form has closed.
+      const dry = await runDry(at, request)
+      if (dry.endTime && !dry.totalCount) throw new Error(describeDryRun(dry))
+      const { operation } = await post<'BackfillScheduleResponse'>(at, { ...request, requestId })
       await after()
-      return 'Backfill started. Its progress is under Operations.'
+      return { operations: [operation], done: describeEnd({ noun: 'run', done: 'backfilled' }) }
     },
     command: (values: Values): string => {
       const { startTime, endTime, force } = backfillRequest(values, timeZone)
@@ -163,20 +174,33 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
   return h(FormButton, { label: 'Backfill …', form })
 }
 
+async function runDry(at: string, request: object): Promise<Operation> {
+  const { operation = {} } = await post<'BackfillScheduleResponse'>(at, {
+    ...request,
+    dryRun: true,
+  })
+  assertSucceeded(operation)
+  return operation
+}
+
+function describeDryRun(operation: Operation): string {
+  const { endTime, totalCount } = operation
+  if (!endTime) return 'The period has too many times to count them here.'
+  const amount = totalCount ? `${plural(totalCount, 'time')} would run.` : 'Nothing is left to run.'
+  return [amount, ...formatNotes(operation)].join(' ')
+}
+
 function BackfillCount(props: {
   readonly at: string
   readonly values: Values
   readonly timeZone: string | undefined
 }): ComponentChildren {
   const values = useDebounced(props.values, 600)
-  const live = useLive(JSON.stringify([props.at, values]), 600_000, async () => {
+  // The key is new each time the form opens, because a backfill changes the answer.
+  const [opening] = useState(Date.now)
+  const live = useLive(JSON.stringify([props.at, values, opening]), 600_000, async () => {
     try {
-      const request = { ...backfillRequest(values, props.timeZone), dryRun: true }
-      const { operation } = await post<'BackfillScheduleResponse'>(props.at, request)
-      if (operation?.error) return operation.error.message
-      if (!operation?.endTime) return 'The period has too many times to count them here.'
-      const notes = (operation.notes ?? []).map(({ count, message }) => ` ${count} ${message}.`)
-      return `${plural(operation.totalCount, 'time')} would run.${notes.join('')}`
+      return describeDryRun(await runDry(props.at, backfillRequest(values, props.timeZone)))
     } catch (error) {
       return Object.values(assignErrorsToFields(error, backfillFields)).join('\n')
     }
@@ -185,20 +209,32 @@ function BackfillCount(props: {
   return h('div', { class: 'preview', 'aria-live': 'polite' }, text)
 }
 
+/** Reads the schedules afresh, and says what their deletion does to their runs. */
+export async function describeDeletion(name: string, all: readonly Schedule[]): Promise<string> {
+  let [running, buffered] = [0, 0]
+  const add = async (schedule: Schedule): Promise<void> => {
+    const { stats } = (await get<'GetScheduleResponse'>(schedulePath(schedule))).schedule ?? {}
+    running += stats?.runningCount ?? 0
+    buffered += stats?.bufferedCount ?? 0
+  }
+  await Promise.all(all.map(add))
+  return [
+    `${name} will create no more runs.`,
+    buffered > 0 ? ` ${plural(buffered, 'buffered run')} will be dropped.` : '',
+    running > 0 ? ` ${plural(running, 'run')} not yet over will go on.` : '',
+  ].join('')
+}
+
 export function deleteScheduleButton({ schedule }: Subject, gone: () => void): ComponentChildren {
   const at = schedulePath(schedule)
   return h(Action, {
     label: 'Delete',
     name: 'Delete schedule',
     isDangerous: true,
-    question: async () => {
-      const { stats } = (await get<'GetScheduleResponse'>(at)).schedule ?? {}
-      const going = plural(stats?.runningCount ?? 0, 'run')
-      return `${schedule.scheduleId} will create no more runs. ${going} not yet over will go on.`
-    },
+    question: () => describeDeletion(schedule.scheduleId ?? '', [schedule]),
     command: buildScheduleCommand('delete', schedule),
-    act: async () => {
-      await remove(at, { requestId: newRequestId() })
+    act: async (requestId) => {
+      await remove(at, { requestId })
       gone()
       return 'Schedule deleted.'
     },

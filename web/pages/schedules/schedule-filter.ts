@@ -28,15 +28,20 @@ export function toScheduleQuery(filter: ScheduleFilter): Query {
   )
 }
 
-/** Converts a filter to schedctl options. An empty filter becomes `--all`. */
-export function toScheduleFilterOptions(filter: ScheduleFilter): CommandOptions {
-  const fields = {
+/** Returns the terms of schedctl's `--filter`. */
+export function listScheduleTerms(filter: ScheduleFilter): CommandOptions {
+  return {
     'id-contains': filter.scheduleIdContains,
     queue: filter.queues?.join(),
     labels: filter.labelSelector,
     state: filter.states?.map((state) => formatEnum(state, 'SCHEDULE_STATE')).join(),
     failures: filter.minConsecutiveFailures,
   }
+}
+
+/** Converts a filter to schedctl options. An empty filter becomes `--all`. */
+export function toScheduleFilterOptions(filter: ScheduleFilter): CommandOptions {
+  const fields = listScheduleTerms(filter)
   const terms = Object.entries(fields).flatMap(([name, value]) => (value ? `${name}=${value}` : []))
   return { filter: terms, all: terms.length === 0 }
 }

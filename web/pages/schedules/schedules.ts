@@ -3,7 +3,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { apiEvents, failureText, get, invoke, newRequestId, path, remove } from '#web/api/api'
+import { apiEvents, failureText, get, path, post, remove } from '#web/api/api'
 import {
   Action,
   chips,
@@ -25,12 +25,12 @@ import { specText, targetText, formatEnum } from '#web/text/format'
 import { useEvent, useLive } from '#web/api/live'
 import type { Message, Schedule } from '#web/messages'
 import { OperationProgress } from '../operations/progress.ts'
-import { firstPage, pagedCard, searchField, usePages } from '#web/controls/paged'
-import { go, linkTo, type Route } from '#web/browser/route'
+import { changeFilter, pagedCard, type Paged, searchField, usePages } from '#web/controls/paged'
+import { linkTo, type Route } from '#web/browser/route'
 import { schedctl } from '#web/text/schedctl'
 import { ChangeAll } from './change-all.ts'
 import { RunDots } from './runs.ts'
-import { schedulePath } from './schedule-actions.ts'
+import { describeDeletion, schedulePath } from './schedule-actions.ts'
 import { type ScheduleFilter, parseScheduleFilter, toScheduleQuery } from './schedule-filter.ts'
 import { WeekCalendar } from './week-calendar.ts'
 import type { PageProps } from '#web/api/session'
@@ -107,7 +107,7 @@ function ScheduleList(props: PageProps & { readonly mayEdit: boolean }): Compone
   return [
     h(OperationProgress, { route, session, onProgress: () => void paged.reload() }),
     h(Filters, { route }),
-    selectionBar(selection, bulkActions(route, selection, paged.reload)),
+    selectionBar(selection, bulkActions(route, paged, selection)),
     pagedCard(paged, (rows) =>
       table(rows, { keyOf: idOf, none, selection: mayEdit ? selection : undefined }, [
         {
@@ -144,14 +144,14 @@ function Filters({ route }: { readonly route: Route }): ComponentChildren {
   ]
   const failingChips = [{ value: '1', label: 'Failing', count: countOf(all?.failingCount) }]
   const set = (name: string) => (chosen: readonly string[]) =>
-    go(route, { query: { ...route.query, ...firstPage, [name]: chosen.join() } })
+    changeFilter(route, { [name]: chosen.join() })
   const onChange = ({ currentTarget }: Event): void =>
     set('order')([(currentTarget as HTMLSelectElement).value])
   const options = orders.map(([value, label]) => h('option', { value }, label))
   return [
     toolbar(
       chips('States', stateChips, splitCommaList(states), set('states')),
-      chips('Last run', failingChips, splitCommaList(failing), set('failing')),
+      chips('Last run', failingChips, failing ? ['1'] : [], set('failing')),
       h('span', { class: 'note' }, matching && plural(matching.count ?? 0, 'schedule')),
     ),
     toolbar(
@@ -222,37 +222,40 @@ function statePill({ state, stats, lastTaskState }: Schedule): ComponentChildren
   return isFailing ? pill('failing', 'bad') : pill(formatEnum(state, 'SCHEDULE_STATE'))
 }
 
-function bulkActions({ namespace }: Route, selection: Selection, after: () => Promise<void>) {
-  const { keys } = selection
-  const all = plural(keys.length, 'schedule')
-  const action = (label: string, change: (at: string) => Promise<unknown>) => {
+function bulkActions({ namespace }: Route, paged: Paged<Schedule>, selection: Selection) {
+  const selected = (paged.items ?? []).filter((row) => selection.has(idOf(row)))
+  const action = (label: string, rows: readonly Schedule[]) => {
     const verb = label.toLowerCase()
-    const act = async (): Promise<string> => {
-      for (const [done, scheduleId] of keys.entries()) {
-        await change(schedulePath({ namespace, scheduleId })).catch((error: unknown) => {
-          throw new Error(
-            `Stopped at ${scheduleId}, after ${done} of ${all}. ${failureText(error)}`,
-          )
+    const all = plural(rows.length, 'schedule')
+    const act = async (id: string): Promise<string> => {
+      for (const [done, row] of rows.entries()) {
+        const [at, requestId] = [schedulePath(row), `${id}-${done}`]
+        // The etag protects a pause that somebody has set since the row was listed.
+        const change =
+          verb === 'delete'
+            ? remove(at, { requestId })
+            : post(`${at}:${verb}`, { requestId, etag: row.etag })
+        await change.catch((cause: unknown) => {
+          const stop = `Stopped at ${idOf(row)}, after ${done} of ${all}.`
+          throw new Error(`${stop} ${failureText(cause)}`, { cause })
         })
       }
       selection.clear()
       return `${all} ${verb}d.`
     }
-    return { label, act, after, command: schedctl(`schedule ${verb}`, keys, { namespace }) }
+    const command = schedctl(`schedule ${verb}`, rows.map(idOf), { namespace })
+    return { key: verb, label: `${label} ${rows.length}`, act, after: paged.reload, command }
   }
+  // Pausing a paused schedule would replace the reason and the end of its pause.
+  const active = selected.filter(({ state }) => state === 'SCHEDULE_STATE_ACTIVE')
+  const paused = selected.filter(({ state }) => state === 'SCHEDULE_STATE_PAUSED')
   return [
-    h(
-      Action,
-      action('Pause', (at) => invoke(`${at}:pause`, '')()),
-    ),
-    h(
-      Action,
-      action('Resume', (at) => invoke(`${at}:resume`, '')()),
-    ),
+    active.length > 0 && h(Action, action('Pause', active)),
+    paused.length > 0 && h(Action, action('Resume', paused)),
     h(Action, {
-      ...action('Delete', (at) => remove(at, { requestId: newRequestId() })),
+      ...action('Delete', selected),
       isDangerous: true,
-      question: `${all} will create no more runs. Runs that are not over will go on.`,
+      question: () => describeDeletion(plural(selected.length, 'schedule'), selected),
     }),
   ]
 }

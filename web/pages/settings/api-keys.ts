@@ -1,7 +1,7 @@
 // The settings card that creates API keys, changes their roles and expiry, and revokes them.
 
 import { type ComponentChildren, h } from 'preact'
-import { newRequestId, post, remove } from '#web/api/api'
+import { post, remove } from '#web/api/api'
 import { Action, card, empty, loaded, pill, table, relativeTime } from '#web/controls/controls'
 import { FormButton, type FormProps } from '#web/controls/form'
 import { fromNow } from '#web/text/format'
@@ -36,6 +36,7 @@ export const keyKind: Kind<ApiKey> = {
   collection: 'apiKeys',
   isOfCluster: true,
   changedBy: 'AccessService/UpdateApiKey',
+  lacksDryRun: true,
   settings: [
     { name: 'description', label: 'Description', option: 'description' },
     grantsSetting,
@@ -101,8 +102,8 @@ function revokeButton(key: ApiKey, isOwn: boolean): ComponentChildren {
     isQuiet: true,
     question: `"${description}" stops working within a second. ${effect}`,
     command: buildResourceCommand(keyKind, key, 'delete'),
-    async act() {
-      await remove(pathOf(keyKind, key), { requestId: newRequestId() })
+    async act(requestId) {
+      await remove(pathOf(keyKind, key), { requestId })
       return `Revoked key ${apiKeyId}.`
     },
   })

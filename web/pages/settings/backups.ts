@@ -2,7 +2,8 @@
 // dashboard does not offer it.
 
 import { type ComponentChildren, h } from 'preact'
-import { ApiError, apiEvents, get, newRequestId, path, post } from '#web/api/api'
+import type { Outcome } from '#web/api/actions'
+import { ApiError, path, post } from '#web/api/api'
 import {
   Action,
   card,
@@ -92,25 +93,6 @@ export function Backups({ route, session }: PageProps): ComponentChildren {
 const describeBackupKind = ({ scheduled, encrypted }: Backup): string =>
   `${scheduled ? 'scheduled' : 'by hand'}, ${encrypted ? 'encrypted' : 'not encrypted'}`
 
-/**
- * How long the dialog or button waits for an operation. After that, it continues in the background.
- */
-const waitSeconds = 20
-
-/**
- * Waits for an operation for up to `waitSeconds`, and resolves to whether it has succeeded. Rejects
- * if it has failed.
- */
-async function waitForSuccess({ operationId = '' }: Message<'Operation'> = {}): Promise<boolean> {
-  const wait = path`/v1/operations/${operationId}:wait`
-  const { operation = {} } = await get<'WaitOperationResponse'>(wait, {
-    timeout: `${waitSeconds}s`,
-  })
-  apiEvents.dispatchEvent(new Event('changed'))
-  if (operation.error !== undefined) throw new Error(operation.error.message)
-  return operation.state === 'OPERATION_STATE_SUCCEEDED'
-}
-
 function buildCreateForm(route: Route, shown: string): Omit<FormProps, 'close'> {
   return {
     title: 'Back up now',
@@ -121,23 +103,17 @@ function buildCreateForm(route: Route, shown: string): Omit<FormProps, 'close'> 
     command: ({ location }) => schedctl('backup create', [], { location, wait: true }),
     async send({ location = '' }, requestId) {
       const { operation } = await post<'CreateBackupResponse'>(at, { location, requestId })
-      const isDone = await waitForSuccess(operation)
       go(route, { id: route.id, query: { location } })
-      return isDone
-        ? 'The backup is complete.'
-        : 'The backup has begun. Operations shows its progress.'
+      return { operations: [operation], done: () => 'The backup is complete.' }
     },
   }
 }
 
 function verifyButton({ backupId = '' }: Backup, location: string): ComponentChildren {
-  const act = async (): Promise<string> => {
-    const request = { location, requestId: newRequestId() }
-    const started = await post<'VerifyBackupResponse'>(at + path`/${backupId}:verify`, request)
-    const isDone = await waitForSuccess(started.operation)
-    return isDone
-      ? `The checksums of ${backupId} are right.`
-      : 'Verifying. Operations shows the outcome.'
+  const act = async (requestId: string): Promise<Outcome> => {
+    const verify = at + path`/${backupId}:verify`
+    const { operation } = await post<'VerifyBackupResponse'>(verify, { location, requestId })
+    return { operations: [operation], done: () => `The checksums of ${backupId} are right.` }
   }
   const command = schedctl('backup verify', [backupId], { location, wait: true })
   return h(Action, { label: 'Verify', name: `Verify ${backupId}`, isQuiet: true, act, command })

@@ -2,7 +2,7 @@
 // user, a JWT or a client certificate.
 
 import { type ComponentChildren, h } from 'preact'
-import { newRequestId, path, post } from '#web/api/api'
+import { path, post } from '#web/api/api'
 import { Action, card, empty, loaded, table } from '#web/controls/controls'
 import { FormButton, type FormProps, type Values } from '#web/controls/form'
 import type { Message } from '#web/messages'
@@ -77,7 +77,7 @@ function removeButton({ subject = '', grants }: Person): ComponentChildren {
     isQuiet: true,
     question: `${subject} loses these roles at once: ${grantsText(grants)}.`,
     command: buildSetCommand(subject, ''),
-    act: () => setGrants(subject, '', newRequestId()).then(() => `Removed ${subject}.`),
+    act: (requestId) => setGrants(subject, '', requestId).then(() => `Removed ${subject}.`),
   })
 }
 

@@ -1,7 +1,7 @@
 // The form for a new task, or for a copy of one.
 
 import { type ComponentChildren, h } from 'preact'
-import { path, post } from '#web/api/api'
+import { changeAfterDryRun, path } from '#web/api/api'
 import { Form, type Values } from '#web/controls/form'
 import type { Task } from '#web/messages'
 import { go, type Route } from '#web/browser/route'
@@ -24,7 +24,10 @@ export function NewTask(props: {
   const { queue: queues = [] } = useSuggestions(namespace)
   const send = async (values: Values, requestId: string): Promise<string> => {
     const at = path`/v1/namespaces/${namespace}/tasks`
-    const made = await post<'CreateTaskResponse'>(at, { task: buildTask(values), requestId })
+    const made = await changeAfterDryRun<'CreateTaskResponse'>('POST', at, {
+      task: buildTask(values),
+      requestId,
+    })
     const id = made.task?.taskId ?? ''
     go(route, { page: 'tasks', id })
     return `Task ${id} created.`

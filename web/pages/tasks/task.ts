@@ -69,7 +69,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   })
   usePageSubject(value && formatTaskTitle(value.task))
   // If the task has been deleted, show "Not found" instead of its last known state.
-  if (value === undefined || error?.status === 'NOT_FOUND') return pendingPage(error)
+  if (value === undefined) return pendingPage(error)
   const { task, attempts, explanations, steps, jobSteps, log } = value
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
   const duplicate = (): void => setOriginal(task)

@@ -14,9 +14,9 @@ import { cancel, label, purge, retry, run } from '../operations/bulk-kinds.ts'
 import { SelectedActions } from '../operations/bulk-selected.ts'
 import { changePolicy, rerun } from '../operations/policy-kinds.ts'
 import { OperationProgress } from '../operations/progress.ts'
-import { firstPage, pagedCard } from '#web/controls/paged'
-import { readRange } from '#web/controls/range'
-import { go, linkTo, type Route } from '#web/browser/route'
+import { changeFilter, firstPage, pagedCard } from '#web/controls/paged'
+import { type Bounds, readRange } from '#web/controls/range'
+import { linkTo, type Route } from '#web/browser/route'
 
 import type { PageProps } from '#web/api/session'
 import type { Column } from '#web/elements/table'
@@ -41,7 +41,7 @@ import {
 } from './parts/filter.ts'
 import { useInputs } from './parts/inputs.ts'
 import { pairLines } from '#web/controls/form-input'
-import { type Bounds, useRangedPages } from './parts/ranged-pages.ts'
+import { useRangedPages } from './parts/ranged-pages.ts'
 import { planStateChips, taskStates } from './parts/state-chips.ts'
 import { NewTask } from './new-task.ts'
 
@@ -80,7 +80,8 @@ export function Tasks(props: PageProps): ComponentChildren {
   return page(
     { title: 'Tasks', lead: orderNote(route, order) },
     [
-      rows.length > 0 && download,
+      // A click that applies a search field also reloads the list, and must not lose its button.
+      paged.items?.length !== 0 && download,
       mayChange && h(Menu, { label: 'Change all' }, bulk),
       mayChange && h('button', { class: 'main', onClick: () => setNew(true) }, 'New task'),
     ],
@@ -115,8 +116,7 @@ function StateChips(props: { readonly route: Route; readonly filter: Filter }): 
   const { chips: all, words } = planStateChips(value, splitCommaList(chosen))
   const snoozed = words.filter((word) => snoozedWords.some((one) => one === word))
   const rest = words.filter((word) => !snoozed.includes(word))
-  const choose = (next: readonly string[]): void =>
-    go(route, { query: { ...route.query, ...firstPage, states: next.join() } })
+  const choose = (next: readonly string[]): void => changeFilter(route, { states: next.join() })
   // One chip stands for all kinds of snoozes. While it is on, a second row chooses among them.
   const anySnooze = snoozedWords.join()
   const isOn = snoozed.length > 0

@@ -5,9 +5,9 @@ import { useState } from 'preact/hooks'
 import { get, path } from '#web/api/api'
 import { icon, toolbar } from '#web/controls/controls'
 import { useLive } from '#web/api/live'
-import { firstPage, searchField } from '#web/controls/paged'
+import { changeFilter, firstPage, searchField } from '#web/controls/paged'
 import { RangePicker } from '#web/controls/range'
-import { go, linkTo, type Route } from '#web/browser/route'
+import { linkTo, type Route } from '#web/browser/route'
 import type { PageProps } from '#web/api/session'
 import { capitalized } from '#web/text/wording'
 import { timeFields } from './filter.ts'
@@ -51,7 +51,13 @@ export function FilterBar(props: {
 }): ComponentChildren {
   const { route, names, range, seenLabels = [] } = props
   const suggestions: Suggestions = { ...useSuggestions(route.namespace), labels: seenLabels }
-  const fields = names.map((name) => searchField(route, name, labels[name], suggestions[name]))
+  // A link from another page may bring a filter for which this one usually has no field.
+  const linked = (Object.keys(labels) as SearchName[]).filter((name) => route.query[name])
+  // A link names a host or handler together with its kind, which must not outlast it.
+  const withoutKind = { ...route, query: { ...route.query, kind: '' } }
+  const fields = [...new Set([...names, ...linked])].map((name) =>
+    searchField(name === 'target' ? withoutKind : route, name, labels[name], suggestions[name]),
+  )
   const [isUnfolded, setUnfolded] = useState(false)
   const unfold = h(
     'button',
@@ -63,34 +69,29 @@ export function FilterBar(props: {
     props.hasTimeChoice && timeChoice(route),
     h(RangePicker, { route, fallback: range }),
   ]
-  return toolbar(picker, unfold, ...fields, causeChip(route), parentChip(route))
+  return toolbar(picker, unfold, ...fields, renderLinkedFilters(route))
 }
 
 function timeChoice(route: Route): ComponentChildren {
   const onChange = ({ currentTarget }: Event): void => {
     const by = (currentTarget as HTMLSelectElement).value
-    go(route, { query: { ...route.query, ...firstPage, by } })
+    changeFilter(route, { by })
   }
   const options = Object.keys(timeFields).map((value) => h('option', { value }, capitalized(value)))
   const value = route.query['by'] ?? 'created'
   return h('select', { 'aria-label': 'Which time', value, onChange }, options)
 }
 
-/**
- * Shows the failure cause that the list is filtered by, as a removable chip. Links from the
- * failures page set this filter, which has no search field.
- */
-function causeChip(route: Route): ComponentChildren {
-  const { failure = '', status = '', cause = '' } = route.query
-  if (failure + cause === '') return null
-  const kind = failure && causeText(`FAILURE_KIND_${failure}`, Number(status))
-  const text = cause === '' ? kind : `${kind || 'Expired'}, one group`
-  return filterChip(route, text, { failure: '', status: '', kind: '', cause: '' })
-}
-
-function parentChip(route: Route): ComponentChildren {
-  const { parent } = route.query
-  return parent && filterChip(route, `Children of ${parent}`, { parent: '' })
+/** Shows the filters that only links can set, as removable chips. */
+function renderLinkedFilters(route: Route): ComponentChildren {
+  const { failure = '', status = '', cause = '', kind, parent } = route.query
+  const name = failure + status && causeText(`FAILURE_KIND_${failure}`, Number(status))
+  const text = cause === '' ? name : `${name || 'Expired'}, one group`
+  return [
+    text && filterChip(route, text, { failure: '', status: '', cause: '' }),
+    kind && filterChip(route, `Kind of target: ${kind}`, { kind: '' }),
+    parent && filterChip(route, `Children of ${parent}`, { parent: '' }),
+  ]
 }
 
 function filterChip(route: Route, text: string, cleared: Route['query']): ComponentChildren {

@@ -2,6 +2,7 @@
 
 import { formatStateWords, parseStateWords } from '#proto/fields'
 import type { Query } from '#web/api/api'
+import type { Bounds } from '#web/controls/range'
 import { formatEnum } from '#web/text/format'
 import type { Message } from '#web/messages'
 import type { CommandOptions } from '#web/text/schedctl'
@@ -59,12 +60,9 @@ export function readTimeField({ by = '' }: UrlParameters): TimeField {
   return by === 'due' || by === 'ended' ? timeFields[by] : timeFields.created
 }
 
-/** Adds a time range to a filter. `since` and `until` are ISO times, or '' for an open end. */
-export function withTimeRange(
-  filter: Filter,
-  field: TimeField,
-  { since, until }: { readonly since: string; readonly until: string },
-): Filter {
+export function withTimeRange(filter: Filter, field: TimeField, bounds: Bounds): Filter {
+  const { since, now } = bounds
+  const until = field === 'scheduleTime' && now ? now : bounds.until
   if (since === '' && until === '') return filter
   return { ...filter, [field]: { ...(since && { from: since }), ...(until && { until }) } }
 }

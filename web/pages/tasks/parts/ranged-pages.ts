@@ -5,10 +5,8 @@ import type { MessageOutputs } from '#proto/messages'
 import type { Query } from '#web/api/api'
 import type { Message } from '#web/messages'
 import { firstPage, type Paged, usePages } from '#web/controls/paged'
-import type { Range } from '#web/controls/range'
+import type { Bounds, Range } from '#web/controls/range'
 import type { Route } from '#web/browser/route'
-
-export type Bounds = ReturnType<Range['bounds']>
 
 const tokensMax = 1_000
 const boundsByToken = new Map<string, Bounds>()

@@ -3,8 +3,8 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { ApiError, newRequestId, patch, path, post, remove } from '#web/api/api'
-import { Action, Menu } from '#web/controls/controls'
+import { ApiError, changeAfterDryRun, path, post, readWithBody, remove } from '#web/api/api'
+import { Action, type ActionProps, Menu } from '#web/controls/controls'
 import { type Field, Form, type FormProps, type Values } from '#web/controls/form'
 import { toBase64, formatEnum } from '#web/text/format'
 import type { Task } from '#web/messages'
@@ -22,6 +22,7 @@ import {
 } from '#web/controls/form-input'
 import { buildPolicyChange, policyFields, readPolicyOptions } from './policy-fields.ts'
 import { signalForm } from './signal-form.ts'
+import { sentence } from './words.ts'
 import { detectContentType } from './work-settings.ts'
 
 interface ActionsProps extends PageProps {
@@ -59,15 +60,21 @@ export function describeRepeat(facts: {
   return 'A rerun has taken over the work of this task. A retry may repeat that work.'
 }
 
-const rerunQuestion =
-  'A copy with a new id and idempotency key does the work again, and so do any jobs that it starts.'
+async function describeRerun(task: Task): Promise<string> {
+  const at = `${pathOf(task)}:rerun`
+  const { warnings = [] } = await readWithBody<'RerunTaskResponse'>(at, { validateOnly: true })
+  return [
+    'A copy with a new id and idempotency key does the work again, and so do any jobs that it starts.',
+    ...warnings.map(({ message }) => sentence(message)),
+  ].join(' ')
+}
 
 const pathOf = ({ namespace = '', taskId = '' }: Task): string =>
   path`/v1/namespaces/${namespace}/tasks/${taskId}`
 
 export function TaskActions(props: ActionsProps): ComponentChildren {
   const { route, session, task, after, duplicate, repeatWarning, usableSignal } = props
-  const { namespace, id } = route
+  const { namespace } = route
   const { queue: queues = [] } = useSuggestions(namespace)
   const [form, setForm] = useState<Omit<FormProps, 'close'>>()
   const state = formatEnum(task.state, 'TASK_STATE')
@@ -75,12 +82,11 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
   const isBehindOthers = findActiveWait(task) !== undefined || hasFailedWaiting(task)
   const opener = (label: string, onClick: () => void): ComponentChildren =>
     h('button', { key: label, type: 'button', onClick }, label)
-  const action = (verb: string, label: string, done: string, forced: Force = {}) => ({
+  const action = (verb: string, label: string, done: string) => ({
+    ...buildTaskAction(task, verb, done),
     key: label,
     label,
     after,
-    command: schedctl(`task ${verb}`, [id], { namespace, ...forced }),
-    act: () => callTaskMethod(task, verb, done, forced),
   })
   const mayRedrive = session.mayCall('QueueService/RedriveDeadLetter', namespace)
   const close = (): void => {
@@ -104,8 +110,7 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
     state === 'failed' &&
       !isBehindOthers && [
         h(Action, {
-          // Whoever confirms the warning forces the retry, which the server would refuse.
-          ...action('retry', 'Retry', 'Retrying the task.', repeatWarning ? { force: true } : {}),
+          ...action('retry', 'Retry', 'Retrying the task.'),
           ...(repeatWarning ? { question: repeatWarning } : { isMain: true }),
         }),
         mayRedrive &&
@@ -118,7 +123,10 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
     (isWaiting || state === 'ready') && opener('Edit', () => setForm(editForm(task, queues))),
     state === 'completed' &&
       task.awaited === undefined &&
-      h(Action, { ...action('rerun', 'Run again', 'A copy is due now.'), question: rerunQuestion }),
+      h(Action, {
+        ...action('rerun', 'Run again', 'A copy is due now.'),
+        question: () => describeRerun(task),
+      }),
     opener('Duplicate', duplicate),
     h(
       Menu,
@@ -135,18 +143,27 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
   ]
 }
 
-async function callTaskMethod(
+export const isRepairRefused = (error: unknown): boolean =>
+  error instanceof ApiError && error.reason === 'REPAIR_REFUSED'
+
+/** Builds the action that calls a task's method `verb`, such as `retry`. */
+export function buildTaskAction(
   task: Task,
   verb: string,
   done: string,
-  forced: Force,
-): Promise<string> {
-  const at = `${pathOf(task)}:${verb}`
-  const answer = await post<'CancelTaskResponse'>(at, { requestId: newRequestId(), ...forced })
-  const state = formatEnum(answer.task?.state, 'TASK_STATE')
-  if (verb === 'cancel' && state !== 'cancelled') return `The task had already ended: ${state}.`
-  const attempt = answer.inFlightAttempt?.attemptNumber
-  return attempt === undefined ? done : `${done} Attempt ${attempt} was already in flight.`
+): Pick<ActionProps, 'act' | 'command' | 'override'> {
+  return {
+    command: schedctl(`task ${verb}`, [task.taskId ?? ''], { namespace: task.namespace }),
+    override: { after: isRepairRefused, effect: 'Go ahead only if you accept that.' },
+    async act(requestId, force) {
+      const request = { requestId, force: force || undefined }
+      const answer = await post<'CancelTaskResponse'>(`${pathOf(task)}:${verb}`, request)
+      const state = formatEnum(answer.task?.state, 'TASK_STATE')
+      if (verb === 'cancel' && state !== 'cancelled') return `The task had already ended: ${state}.`
+      const attempt = answer.inFlightAttempt?.attemptNumber
+      return attempt === undefined ? done : `${done} Attempt ${attempt} was already in flight.`
+    },
+  }
 }
 
 function deleteAction({ route, task }: ActionsProps): ComponentChildren {
@@ -156,8 +173,8 @@ function deleteAction({ route, task }: ActionsProps): ComponentChildren {
     isDangerous: true,
     question: 'The task, its attempts and its result are deleted. This cannot be undone.',
     command: schedctl('task delete', [route.id], { namespace: route.namespace }),
-    act: async () => {
-      await remove(pathOf(task), { requestId: newRequestId() })
+    act: async (requestId) => {
+      await remove(pathOf(task), { requestId })
       go(route, { page: 'tasks' })
       return `Task ${route.id} deleted.`
     },
@@ -207,7 +224,7 @@ function editForm(
     { name: 'payload', label: 'Payload', isLong: true, isFor: () => text !== undefined },
     { name: 'queue', label: 'Queue', suggestions: queues, isRequired: true },
     { ...newKeyField, isFor: () => (task.attemptCount ?? 0) > 0 },
-    ...(repeatWarning ? [forceField] : []),
+    forceField,
     ...(isFailed ? policyFields.map((one) => ({ ...one, section: 'Timeout and retries' })) : []),
   ]
   const changesOf = (values: Values): Changes =>
@@ -262,6 +279,7 @@ export const forceField: Field = {
   name: 'force',
   label: 'Force the retry, although it may do harm',
   type: 'checkbox',
+  offeredAfter: isRepairRefused,
 }
 
 interface Force {
@@ -319,7 +337,7 @@ async function update(task: Task, changes: Changes, requestId: string): Promise<
   const updateMask = Object.keys(fields).join()
   const renewal = changes.newKey ? { newIdempotencyKey: true } : undefined
   if (updateMask === '' && renewal === undefined) return 'Nothing was changed.'
-  await patch(pathOf(task), {
+  await changeAfterDryRun('PATCH', pathOf(task), {
     task: { ...fields, etag: task.etag },
     updateMask,
     requestId,

@@ -1,0 +1,156 @@
+// The steps that check the path which runs every action. A failure means that a change is made
+// twice, is forced unasked, or is reported although it did not happen. schedules.cluster.ts runs
+// them.
+
+import assert from 'node:assert/strict'
+import type { Page } from 'playwright-core'
+import { eventually } from '#test-cluster/rig/cluster-fixture'
+import { awaitAlert, button, openForm, press, submit } from './forms.ts'
+import { saveScreenshots, type SharedDashboard } from './support.ts'
+
+export const actionSteps = {
+  'a draft keeps its request id until the outcome is known': lostResponse,
+  'a warning comes before the change': warning,
+  'pausing the selected schedules leaves an earlier pause alone': pauseSelected,
+  'a backfill is forced only after a refusal, and is not reported twice': backfill,
+  'a run in a paused queue waits, and a deletion names what it drops': runAndDelete,
+}
+
+/** Lets the changes to paths with this end reach the node, and withholds their responses. */
+async function loseResponse(page: Page, end: string): Promise<void> {
+  await page.route(
+    (url) => url.pathname.endsWith(end),
+    async (route) => {
+      if (!route.request().postData()?.includes('requestId')) return await route.fallback()
+      await route.fetch()
+      await route.abort('connectionreset')
+    },
+  )
+}
+
+async function lostResponse({ page, client, namespace, receiver }: SharedDashboard): Promise<void> {
+  const createUnanswered = async (): Promise<void> => {
+    await page.goto(`/#/${namespace}/tasks`)
+    await loseResponse(page, '/tasks')
+    await press(await openForm(page, 'New task', { URL: receiver.url, When: '2h' }), 'Create')
+    await awaitAlert(page, /may or may not have been made/)
+    await page.unrouteAll()
+    await page.keyboard.press('Escape')
+  }
+  await createUnanswered()
+  await openForm(page, 'New task')
+  await submit(page, /^Task .* created\./)
+  assert.equal((await client.countTasks({})).count, 1)
+
+  await createUnanswered()
+  const edited = await openForm(page, 'New task', { When: '3h' })
+  await press(edited, 'Create')
+  await awaitAlert(page, /earlier attempt got no answer/)
+  assert.equal((await client.countTasks({})).count, 2)
+  await press(edited, 'Cancel')
+}
+
+async function warning({ page, client, namespace, receiver }: SharedDashboard): Promise<void> {
+  const task = { webhook: receiver.url }
+  await client.createSchedule({ scheduleId: 'often', cron: '* * * * *', task })
+  await client.call('PauseSchedule', { namespace, scheduleId: 'often' })
+  await page.goto(`/#/${namespace}/schedules/often`)
+  await button(page, 'Edit').click()
+  const form = page.getByRole('dialog')
+  for (const section of await form
+    .locator('details.section:not([open]) > summary')
+    .elementHandles())
+    await section.click()
+  await form.getByLabel('Jitter', { exact: true }).fill('10m')
+  await press(form, 'Save')
+  await awaitAlert(form, /jitter[^]*Press the button again/)
+  await saveScreenshots(page, 'warning-before-saving')
+  const read = async () =>
+    (await client.call('GetSchedule', { namespace, scheduleId: 'often' })).schedule?.jitter
+  assert.equal(await read(), null)
+  await submit(page, 'Schedule often saved.')
+  assert.ok(await read())
+}
+
+async function pauseSelected(shown: SharedDashboard): Promise<void> {
+  const { page, client, namespace, receiver } = shown
+  for (const scheduleId of ['pair-a', 'pair-b'])
+    await client.createSchedule({ scheduleId, cron: '0 0 1 1 *', task: { webhook: receiver.url } })
+  const until = { seconds: Math.round(Date.now() / 1_000) + 86_400 }
+  const named = { namespace, scheduleId: 'pair-a' }
+  const before = await client.call('PauseSchedule', { ...named, reason: 'audit', until })
+  await page.goto(`/#/${namespace}/schedules?id=pair-`)
+  await page.getByLabel('Select all rows').check()
+  await button(page, 'Resume 1').waitFor()
+  await saveScreenshots(page, 'schedules-selected')
+  await press(page, 'Pause 1')
+  await page.getByText('1 schedule paused.').waitFor()
+  assert.deepEqual(
+    (await client.call('GetSchedule', named)).schedule?.pause,
+    before.schedule?.pause,
+  )
+  assert.equal((await client.getSchedule('pair-b')).state, 'PAUSED')
+}
+
+async function backfill({ page, client, namespace, receiver }: SharedDashboard): Promise<void> {
+  const task = { webhook: receiver.url }
+  await client.createSchedule({ scheduleId: 'bill', cron: '0 0 1 * *', task })
+  await page.goto(`/#/${namespace}/schedules/bill`)
+  const send = async (From: string, Until: string): Promise<void> => {
+    if (!(await button(page, 'Backfill …').isVisible()))
+      await page.getByText('More', { exact: true }).click()
+    await press(page, 'Backfill …')
+    await form.getByLabel('From').fill(From)
+    await form.getByLabel('Until').fill(Until)
+    assert.equal(await force.count(), 0)
+    await press(form, 'Backfill')
+  }
+  const form = page.getByRole('dialog')
+  const force = form.getByLabel('Also run times without a record')
+  await send('2024-03-01', '2024-03-20')
+  await page.getByText('1 run backfilled.').waitFor()
+  await form.waitFor({ state: 'detached' })
+  await eventually('the run', async () => {
+    return (
+      (await client.countTasks({ scheduleId: 'bill', states: ['COMPLETED'] })).count === 1 || 'none'
+    )
+  })
+  await send('2024-03-01', '2024-03-20')
+  await awaitAlert(form, /^Nothing is left to run\. 1 /)
+  await press(form, 'Cancel')
+
+  // The schedule cannot tell whether a past month was billed on another day.
+  await client.call('UpdateSchedule', {
+    schedule: { namespace, scheduleId: 'bill', spec: { cron: ['0 0 15 * *'] } },
+    updateMask: { paths: ['spec.cron'] },
+  })
+  await send('2024-03-01', '2024-03-20')
+  await awaitAlert(form, /cannot tell whether it has run/)
+  await force.check()
+  await saveScreenshots(page, 'backfill-refused')
+  // The override was for that period, and goes when the period changes.
+  await form.getByLabel('Until').fill('2024-03-21')
+  await force.waitFor({ state: 'detached' })
+  await press(form, 'Backfill')
+  await force.check()
+  await submit(page, '1 run backfilled.')
+}
+
+async function runAndDelete({ page, client, namespace, receiver }: SharedDashboard): Promise<void> {
+  await client.queues.create({ queueId: 'held' })
+  await client.queues.pause('held')
+  const task = { webhook: receiver.url, queue: 'held' }
+  await client.createSchedule({ scheduleId: 'busy', cron: '0 0 1 * *', task })
+  await page.goto(`/#/${namespace}/schedules/busy`)
+  await press(page, 'Run now')
+  await page.getByText('Extra run created. It waits until queue held is resumed.').waitFor()
+  const buffered = { overlapPolicy: 'OVERLAP_POLICY_BUFFER_ALL' } as const
+  await client.call('TriggerSchedule', { namespace, scheduleId: 'busy', ...buffered })
+  await page.getByText('More', { exact: true }).click()
+  await press(page, 'Delete schedule')
+  await page.getByText('1 buffered run will be dropped. 1 run not yet over will go on.').waitFor()
+  await saveScreenshots(page, 'schedule-delete')
+  await submit(page, 'Schedule deleted.')
+  await page.goBack()
+  await page.getByRole('heading', { name: 'Not found' }).waitFor()
+}
