@@ -39,6 +39,8 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
         'a new step now refuses an option that it does not know',
       'a later time for a waiting job warns, and the present undoes it':
         'a job that waits for a signal can no longer be postponed',
+      'a result that can not be remembered leaves a note; the work is done once (CLIENT-13)':
+        'a bigint in a result is now stored as an integer',
       'known fault: a step that takes real time is listed before an earlier one':
         'it expects a wrong order',
       "tasks that are named after runs are neither listed nor removed with their schedule's runs":
