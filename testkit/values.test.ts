@@ -47,11 +47,11 @@ test('a clock before 2000 takes such a time, and its task can still be changed a
 
 test('options that are a promise or a date are refused, and a function for them is awaited', async () => {
   await using schedd = await testCluster({ startTime })
-  const remind = job('remind', { run(_: string) {} })
+  const remind = job('remind', { run: (customer: string) => customer })
   await schedd.work(application({ name: 'shop', jobs: [remind] }), quiet)
   const wrong = [
     [Promise.resolve({ in: '1d' }), /is a promise: await it/],
-    [new Date(), /is of the class Date/],
+    [new Date(startTime.epochMilliseconds), /is of the class Date/],
     [startTime, /is of the class Temporal.Instant/],
   ] as [never, RegExp][]
   for (const [options, message] of wrong) {

@@ -18,11 +18,8 @@ function hasLargeNumber(root: unknown): boolean {
     return isLarge(part)
   }
   for (let holder = holders.pop(); holder !== undefined; holder = holders.pop()) {
-    if (Array.isArray(holder)) {
-      if (holder.some(visit)) return true
-    } else {
-      for (const key in holder) if (visit((holder as Record<string, unknown>)[key])) return true
-    }
+    const parts: unknown[] = Array.isArray(holder) ? holder : Object.values(holder)
+    if (parts.some(visit)) return true
   }
   return false
 }

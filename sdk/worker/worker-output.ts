@@ -208,7 +208,6 @@ export function formatLogValue(value: unknown): string {
 /** Replaces the values that JSON would write as `{}`. */
 function keepContents(_key: string, value: unknown): unknown {
   if (value instanceof Error) return formatError(value)
-  if (typeof value === 'bigint') return JSON.rawJSON(String(value))
   return value instanceof Map || value instanceof Set ? [...value] : value
 }
 

@@ -2,6 +2,7 @@
 
 import json
 import unittest
+from datetime import UTC, datetime
 from pathlib import Path
 
 from schedd import SchedulerError
@@ -19,3 +20,7 @@ class OutboxIds(unittest.TestCase):
         for task_id in ids["invalid"]:
             with self.assertRaisesRegex(SchedulerError, "task_id", msg=task_id):
                 build_row({"worker": "a", "task_id": task_id}, None, "")
+
+    def test_the_outbox_refuses_a_due_time_that_a_node_refuses(self) -> None:
+        with self.assertRaisesRegex(SchedulerError, "at: is before the year 2000"):
+            build_row({"worker": "a", "at": datetime.fromtimestamp(0, UTC)}, None, "")
