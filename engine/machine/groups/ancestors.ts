@@ -3,10 +3,11 @@
 // siblings that run after it.
 //   GROUP-4. A task's record is kept while an ancestor is unfinished or FAILED, while a successor
 //       may still read its result, and while the task or an ancestor has unfinished children.
+//       A settled ancestor keeps it only until its own retention ends.
 
 import { groupBarrierOf } from '../records/family-records.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { hasEnded } from '../tasks/task-rules.ts'
+import { hasEnded, isParked } from '../tasks/task-rules.ts'
 
 /** A reader of the shard's tasks. */
 export interface Relatives {
@@ -56,7 +57,7 @@ export function findRemovalBlocker(tasks: Relatives, task: TaskRecord): TaskReco
   if (family === undefined) return undefined
   if (hasUnfinishedChildren(task) || (!hasEnded(task) && family.lastChild !== '')) return task
   const ancestor = ancestorsOf(tasks, task).findLast(
-    (one) => mayStillRun(one) || hasUnfinishedChildren(one),
+    (one) => (mayStillRun(one) && !staysOnlyForChildren(one)) || hasUnfinishedChildren(one),
   )
   const { link } = family
   if (ancestor !== undefined || link === undefined || task.state !== 'COMPLETED') return ancestor
@@ -66,6 +67,18 @@ export function findRemovalBlocker(tasks: Relatives, task: TaskRecord): TaskReco
 
 export function mayStillRun(task: TaskRecord): boolean {
   return !hasEnded(task) || task.state === 'FAILED'
+}
+
+/**
+ * A failed parent that a rerun has settled outlasts its retention until its children are gone
+ * (`keepForChildren`). If it still kept them too, none of them would ever be removed.
+ */
+function staysOnlyForChildren(task: TaskRecord): boolean {
+  return isSettledLetter(task) && isParked(task)
+}
+
+export function isSettledLetter({ state, extra }: TaskRecord): boolean {
+  return state === 'FAILED' && extra?.lineage?.settledBy !== undefined
 }
 
 function hasUnfinishedChildren({ extra }: TaskRecord): boolean {

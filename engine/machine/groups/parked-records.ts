@@ -13,7 +13,7 @@ import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { amendFamily, type State } from '../state.ts'
-import { isKeptDeadLetter, neverMs } from '../tasks/task-rules.ts'
+import { isKeptDeadLetter, isParked, neverMs } from '../tasks/task-rules.ts'
 import { parentOf, readChild } from './ancestors.ts'
 
 /** Postpones the removal of a record that `blocker` needs (GROUP-4). */
@@ -40,10 +40,6 @@ export function wakeRelatives(state: State, removed: TaskRecord): void {
   for (const key of [link.previous, ...parkedKeys]) wakeChild(state, key, link.parentNumber)
   const parent = parentOf(state.tasks, removed)
   if (parent?.extra?.family?.lastChild === '') wake(state, parent)
-}
-
-export function isParked({ extra }: TaskRecord): boolean {
-  return extra?.family?.keptUntilMs === neverMs
 }
 
 /** Makes sure that a relative's removal will wake the task, and returns whether that is possible. */

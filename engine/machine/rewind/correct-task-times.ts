@@ -6,7 +6,6 @@
 import type { CorrectTaskTimes, Outcome } from '../command.ts'
 import { editBarrier } from '../groups/barriers.ts'
 import { sweepChildren } from '../groups/cancel-descendants.ts'
-import { isParked } from '../groups/parked-records.ts'
 import { limits } from '../limits.ts'
 import { barrierOf, isBlocked, stageOf } from '../records/family-records.ts'
 import type { TaskRecord } from '../records/records.ts'
@@ -24,7 +23,14 @@ import { hasReceivedSignals } from '../steps/step-list.ts'
 import { wakeIfSooner } from '../steps/step-waits.ts'
 import { exclusiveKeyOf, reserve } from '../tasks/idempotency.ts'
 import { isRestored } from '../tasks/lost-period.ts'
-import { dueAtMs, hasEnded, isSnoozed, isSuspended, withoutJitter } from '../tasks/task-rules.ts'
+import {
+  isParked,
+  dueAtMs,
+  hasEnded,
+  isSnoozed,
+  isSuspended,
+  withoutJitter,
+} from '../tasks/task-rules.ts'
 import { notFound } from '../tasks/write-preconditions.ts'
 import {
   type ClockReadings,

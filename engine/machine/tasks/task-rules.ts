@@ -233,6 +233,11 @@ export function isKeptDeadLetter({ state, extra }: TaskRecord): boolean {
   return state === 'FAILED' && extra?.isKept === true && extra.lineage?.settledBy === undefined
 }
 
+/** Returns whether the record waits for the removal of a relative (groups/parked-records.ts). */
+export function isParked({ extra }: TaskRecord): boolean {
+  return extra?.family?.keptUntilMs === neverMs
+}
+
 /** Returns whether `retentionMs` is our default, and not the choice of a user. */
 export function hasDefaultRetention({ retentionMs, extra }: TaskDefinition): boolean {
   return retentionMs === limits.retentionMsDefault && extra?.isRetentionSet !== true

@@ -6,12 +6,11 @@
 //       therefore recreates a state that the family has had, and an interruption does no harm.
 
 import type { Outcome, UndeleteTask } from '../command.ts'
-import { isParked } from '../groups/parked-records.ts'
 import { canRelinkChild, relinkChild } from '../groups/siblings.ts'
 import { limits } from '../limits.ts'
 import { addFamily, nowMs, ok, type State, storeTask } from '../state.ts'
 import { findRememberedRequest, rememberRequest } from '../tasks/idempotency.ts'
-import { retainedUntilMs } from '../tasks/task-rules.ts'
+import { isParked, retainedUntilMs } from '../tasks/task-rules.ts'
 
 export function undeleteTask(state: State, command: UndeleteTask): Outcome {
   const { requestHash: hash, memoryMs } = command
