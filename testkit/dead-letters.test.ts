@@ -73,6 +73,44 @@ test('a cancel by id ends a dead letter, its copy and its children, and tells no
   assert.deepEqual(provider.charged, ['bob'])
 })
 
+test('the cancel of a dead letter stops its rerun, and reports false if that has done the work', async (t) => {
+  const { client, clock, charge, provider } = await startShop(t)
+  for (const id of ['ada', 'bob']) await charge.enqueue(id, { id })
+  await clock.advance('1h')
+  provider.isDown = false
+  await charge.handle('ada').runAgain()
+  await clock.advance('1h')
+  await client.queues.pause('billing')
+  await charge.handle('bob').runAgain()
+  const answers = [await charge.handle('ada').cancel(), await charge.handle('bob').cancel()]
+  await client.queues.resume('billing')
+  await clock.advance('1h')
+  assert.deepEqual([answers, provider.charged], [[false, true], ['ada']])
+})
+
+test('a failed parent that a rerun has settled expires, and so do its children', async (t) => {
+  const { schedd, clock, charge, provider, count } = await startShop(t)
+  let runCount = 0
+  const report = job('report', {
+    async run(_: void, { start }) {
+      await start(all([charge.with('ada'), charge.with('bob')]))
+      runCount += 1
+      if (runCount === 2) throw new NonRetryableError('broken')
+    },
+  })
+  await schedd.work(application({ name: 'reports', jobs: [report] }), quiet)
+  provider.isDown = false
+  const handle = await report.enqueue()
+  for (let rerun = 0; rerun < 2; rerun += 1) {
+    await clock.advance('1h')
+    await handle.runAgain()
+  }
+  await clock.advance('1h')
+  assert.deepEqual(await count(), { COMPLETED: 8, FAILED: 1 })
+  await clock.advance('10d')
+  assert.deepEqual(await count(), {})
+})
+
 test('a bulk cancel ends only the dead letters that it names, and can be undone', async (t) => {
   const { client, clock, charge, count } = await startShop(t)
   await charge.enqueue('ada', { id: 'ada' })

@@ -12,9 +12,11 @@ import {
   rememberRequest,
   withRequest,
 } from './idempotency.ts'
+import { isKnownDone } from '../attempts/late-success.ts'
 import { listLineage } from './lineage.ts'
 import { isRuleActive } from '../level.ts'
 import type { EndReason, TaskRecord } from '../records/records.ts'
+import { mayStillRun } from '../groups/ancestors.ts'
 import { countAnew } from '../groups/barriers.ts'
 import { unlinkChild } from '../groups/siblings.ts'
 import {
@@ -49,8 +51,7 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
       findCancelledAttempt(task),
     )
   }
-  if (task.state === 'FAILED' && command.endsDeadLetter && isRuleActive(state, 'deadLettersStay'))
-    return cancelFailedWork(state, task, command)
+  if (endsDeadLetter(state, task, command)) return cancelFailedWork(state, task, command)
   if (hasEnded(task) && refuseIfVersionDiffers(task, command.expectedVersion) === undefined) {
     cancelDescendants(state, task)
   }
@@ -65,9 +66,19 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
 }
 
 /**
- * Cancels a dead letter, and the others of its lineage. They all stand for the same work, so the
- * next bulk redrive would otherwise run a failed copy in place of the cancelled original. A bulk
- * operation changes only what its filter and its dry run have selected.
+ * A client that names a task reads CANCELLED as "the customer was not charged". So its cancel
+ * leaves a dead letter whose work a rerun or a late success has done, as it does a completed task.
+ */
+function endsDeadLetter(state: State, task: TaskRecord, command: CancelTask): boolean {
+  if (task.state !== 'FAILED' || !command.endsDeadLetter) return false
+  const isDone = task.extra?.lineage?.settledBy !== undefined || isKnownDone(task)
+  return isRuleActive(state, 'deadLettersStay') && (!isDone || command.operation !== undefined)
+}
+
+/**
+ * Cancels a dead letter, and the others of its lineage that may still run. They all stand for the
+ * same work, so an unfinished copy would otherwise do it, or a failed one at the next bulk redrive.
+ * A bulk operation changes only what its filter and its dry run have selected.
  */
 function cancelFailedWork(state: State, task: TaskRecord, command: CancelTask): Outcome {
   const { requestHash: hash, reason = '', operation } = command
@@ -75,10 +86,10 @@ function cancelFailedWork(state: State, task: TaskRecord, command: CancelTask): 
     findPreviousOutcome(task, hash) ?? refuseIfVersionDiffers(task, command.expectedVersion)
   if (refused !== undefined) return refused
   const lineage = operation === undefined ? listLineage(state.tasks, task) : []
-  const others = lineage.filter((other) => other.state === 'FAILED')
-  for (const one of [task, ...others]) {
+  for (const one of [task, ...lineage.filter(mayStillRun)]) {
+    const hadEnded = hasEnded(one)
     cancelNow(state, one, { hash: one === task ? hash : 0, reason, operation })
-    cancelDescendants(state, one)
+    if (hadEnded) cancelDescendants(state, one)
   }
   return ok(task.version)
 }

@@ -13,6 +13,7 @@ import {
   isOwn,
   lifeOf,
   listDependents,
+  listLineage,
   type Machine,
   type MachineObserver,
   namespaceOf,
@@ -110,7 +111,12 @@ export class RemovalLog implements MachineObserver {
     }
     // The API gives every call for one task a hash. Only the cluster's own commands have none.
     const number = (task ?? this.tasks.get(command.key))?.number
-    if (command.requestHash !== 0 && number !== undefined) this.cancelledById.add(number)
+    if (command.requestHash === 0 || number === undefined) return
+    this.cancelledById.add(number)
+    // The cancel of a dead letter also ends its copies, and nobody may bring those back either.
+    if (task?.state !== 'FAILED' || command.type !== 'CancelTask' || !command.endsDeadLetter) return
+    const tasks = { read: (key: string) => this.machine.readTask(key) }
+    for (const other of listLineage(tasks, task)) this.cancelledById.add(other.number)
   }
 
   private listWaitingRuns(key: string): number[] {

@@ -99,3 +99,40 @@ test('so is a webhook with an unknown outcome, since it would get another stamp'
   assert.equal(await judgeAfter(500), undefined)
   assert.match((await judgeAfter(504)) ?? '', /may have processed/)
 })
+
+test('a copy that was cancelled with its dead letter counts as cancelled on purpose', async (t) => {
+  const key = 'n/a'
+  const source = { key, number: 1, version: 3, isBulk: false, unlinkedKeys: [] }
+  const failure = {
+    outcome: 'FAILED_PERMANENT',
+    status: 0,
+    error: '',
+    response: Buffer.of(),
+  } as const
+  const times = { startedAtMs: 1_000, endedAtMs: 1_000, retryAfterMs: 0, jitter: 0 }
+  const commands: Command[] = [
+    { type: 'RaiseLevel', level: 17 },
+    { type: 'CreateTask', key, definition: { ...definition, fireAtMs: 1_000 }, requestHash: 0 },
+    { type: 'OpenSession', sessionId: 7, nodeId: 1, ttlMs: 60_000 },
+    { type: 'AdvanceClock', clockMs: 1_000, sparesSessions: false },
+    { type: 'GrantLeases', sessionId: 7, start: true, keys: [key] },
+    {
+      type: 'CompleteAttempts',
+      sessionId: 7,
+      results: [{ task: 1, token: 5, ...failure, ...times }],
+    },
+    { type: 'CreateTask', key: 'n/copy', definition, requestHash: 0, source },
+    { type: 'CancelTask', key, expectedVersion: 0, requestHash: 5, endsDeadLetter: true },
+    {
+      type: 'DeleteTask',
+      key: 'n/copy',
+      expectedVersion: 0,
+      requestHash: 0,
+      force: false,
+      memoryMs: 1_000,
+    },
+  ]
+  const entries = commands.map((command) => [command])
+  const [copy] = await judge(t, entries)
+  assert.deepEqual([copy?.id, copy?.intent], ['copy', 'it was cancelled by its id'])
+})

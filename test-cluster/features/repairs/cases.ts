@@ -325,14 +325,14 @@ function deleteSchedules(world: World, selection: Selection): Action {
   )
 }
 
-/** A cancel by id also ends the other dead letters that stand for the same work. */
+/** A cancel by id also ends the dead letters and waiting copies that stand for the same work. */
 function withFailedCopies(selection: Selection, now: Snapshot): Selection {
   const failed = [...now.values()].filter((entry) => stateOf(entry.task) === 'FAILED')
   const works = failed.flatMap((entry) =>
     entry.task && selection.names(entry, now) ? workOf(entry.task) : [],
   )
   const isCopy = (task?: Task): boolean =>
-    task !== undefined && stateOf(task) === 'FAILED' && works.includes(workOf(task))
+    task !== undefined && cancellable.includes(stateOf(task)) && works.includes(workOf(task))
   return { ...selection, names: (entry, all) => selection.names(entry, all) || isCopy(entry.task) }
 }
 
