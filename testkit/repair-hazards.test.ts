@@ -152,3 +152,31 @@ test('HAZARD-1: work that a copy or a caller has done needs force, even with a n
   // Whoever reruns a completed task asks for the repeat.
   await copy.runAgain()
 })
+
+test("HAZARD-1: a failed call needs force once its caller's record has expired", async (t) => {
+  const { client, clock, caller } = await startShop(t)
+  await caller.enqueue('plain', { id: 'caller' })
+  await clock.advance('1m')
+  const called = (await client.getTaskSteps('caller'))[0]?.taskId ?? ''
+  await clock.advance('9d')
+  await assert.rejects(client.getTask('caller'), { code: 'TASK_NOT_FOUND' })
+  await assert.rejects(client.retryTask(called), { code: 'REPAIR_REFUSED' })
+  await client.retryTask(called, { force: true })
+})
+
+test('HAZARD-1: the redrive of its caller does not repeat a cancelled dead letter', async (t) => {
+  const { client, clock, shop, caller, hazardOf } = await startShop(t)
+  await caller.enqueue('unknown', { id: 'caller' })
+  await clock.advance('1m')
+  await client.cancelTask((await client.getTaskSteps('caller'))[0]?.taskId ?? '')
+  shop.isDown = false
+  await client.call('RedriveDeadLetters', { filter: {} })
+  await client.call('BulkRerunTasks', { filter: {} })
+  await clock.advance('1m')
+  assert.deepEqual((await client.countTasks({})).byState, { FAILED: 1, CANCELLED: 1 })
+  assert.equal((await hazardOf('caller'))?.code, 'CALL_CANCELLED')
+  await assert.rejects(client.retryTask('caller'), { code: 'REPAIR_REFUSED' })
+  await client.call('RedriveDeadLetters', { filter: {}, force: true })
+  await clock.advance('1m')
+  assert.equal((await client.getTask('caller')).state, 'COMPLETED')
+})

@@ -102,6 +102,7 @@ const reasonsToLeaveOut = {
   dependent: 'failed because of other tasks, and will resume when those are redriven',
   abandoned: 'were called by a job which has moved on',
   compensated: 'may have compensated; redrive each by its id, with --new-key or --force',
+  cancelled: 'would repeat a failed call that somebody has cancelled',
   forgotten: 'may have succeeded too long ago for a receiver to drop the repeat, without --force',
 } as const
 
@@ -114,6 +115,7 @@ function findReasonToLeaveOut(letter: DeadLetter, options: RepairOptions): Reaso
   if (letter.task?.endReason === 'END_REASON_DEPENDENCY_FAILED') return 'dependent'
   if (letter.callerMovedOn) return 'abandoned'
   if (letter.mayHaveCompensated && (!force || skipCompensated)) return 'compensated'
+  if (letter.hazard?.code === 'CALL_CANCELLED' && !force) return 'cancelled'
   return letter.hazard?.code === 'OUTCOME_FORGOTTEN' && !force && !newKey ? 'forgotten' : undefined
 }
 

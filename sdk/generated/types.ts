@@ -2291,7 +2291,7 @@ export interface TaskCopy {
 export interface RepairHazard {
   /**
    * One of `SUCCEEDED_LATE`, `SETTLED`, `COPY_UNFINISHED`, `COPY_PARTLY_DONE`,
-   * `CALLER_COMPENSATED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`.
+   * `CALLER_COMPENSATED`, `CALL_CANCELLED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`.
    */
   readonly code: string
   /** The message of the refusal, which gives the cause and what to do. */

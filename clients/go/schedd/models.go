@@ -1596,7 +1596,7 @@ type TaskCopy struct {
 // RepairHazard is the harm that running a task again is known to do.
 type RepairHazard struct {
 	// One of `SUCCEEDED_LATE`, `SETTLED`, `COPY_UNFINISHED`, `COPY_PARTLY_DONE`,
-	// `CALLER_COMPENSATED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`.
+	// `CALLER_COMPENSATED`, `CALL_CANCELLED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`.
 	Code string
 	// The message of the refusal, which gives the cause and what to do.
 	Message string

@@ -26,6 +26,9 @@ const texts = {
   OUTCOME_FORGOTTEN:
     'left out, because an attempt with an unknown outcome may have done the work, and receivers ' +
     'drop a repeat for only ten days; --force includes these',
+  CALL_CANCELLED:
+    'left out, because a redrive would repeat a failed call that somebody has cancelled; cancel ' +
+    'these too, or include them with --force',
   MAY_HAVE_COMPENSATED:
     'included because of force; they took steps after a failure, and may have compensated',
   DIFFERS:
@@ -61,6 +64,7 @@ const listedCodes: ReadonlySet<NoteCode> = new Set([
   'SETTLED',
   'COMPENSATED',
   'OUTCOME_FORGOTTEN',
+  'CALL_CANCELLED',
   'DIFFERS',
 ])
 const listedIdsMax = 20

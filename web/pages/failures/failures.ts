@@ -182,6 +182,7 @@ type Row = Task & {
   readonly isSettled: boolean
   readonly hasCallerMovedOn: boolean
   readonly mayHaveCompensated: boolean
+  readonly hasCancelledCall: boolean
   readonly isOutcomeForgotten: boolean
 }
 
@@ -192,6 +193,7 @@ const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Row[] | u
     isSuperseded: supersededBy !== undefined,
     isSettled: settled === true,
     hasCallerMovedOn: letter.callerMovedOn === true || letter.hazard?.code === 'CALLER_COMPENSATED',
+    hasCancelledCall: letter.hazard?.code === 'CALL_CANCELLED',
     isOutcomeForgotten: letter.hazard?.code === 'OUTCOME_FORGOTTEN',
     mayHaveCompensated: letter.mayHaveCompensated === true,
   }))

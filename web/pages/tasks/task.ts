@@ -78,6 +78,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
     hasSucceededLate: explanations.some(({ code }) => code === 'LATE_SUCCESS'),
     isSuperseded: explanations.some(({ code }) => code === 'SUPERSEDED'),
     hasCallerMovedOn: explanations.some(({ code }) => code?.startsWith('CALLER_')),
+    hasCancelledCall: explanations.some(({ code }) => code === 'CALL_CANCELLED'),
     isOutcomeForgotten: explanations.some(({ code }) => code === 'OUTCOME_FORGOTTEN'),
     mayHaveCompensated: explanations.some(({ code }) => code === 'MAY_HAVE_COMPENSATED'),
   })

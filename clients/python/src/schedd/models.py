@@ -1463,7 +1463,7 @@ class RepairHazard:
 
     code: str = ""
     """One of `SUCCEEDED_LATE`, `SETTLED`, `COPY_UNFINISHED`, `COPY_PARTLY_DONE`,
-    `CALLER_COMPENSATED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`."""
+    `CALLER_COMPENSATED`, `CALL_CANCELLED`, `COMPENSATED` and `OUTCOME_FORGOTTEN`."""
     message: str = ""
     """The message of the refusal, which gives the cause and what to do."""
     allows_new_key: bool = False

@@ -1,15 +1,21 @@
 // Decides whether running a finished task again is known to do harm. Every redrive and rerun by id
 // asks here before it writes, and a dead letter shows the answer, so that dry runs say the same.
 //   HAZARD-1. Without `force`, no repair repeats work whose success is on record or that a copy is
-//       doing, continues a job that may have compensated, or sends a task whose unknown outcome its
-//       receiver has forgotten. A call by id is refused, and a bulk operation leaves the task out.
+//       doing, continues a job that may have compensated, repeats a cancelled dead letter through
+//       its caller, or sends a task whose unknown outcome its receiver has forgotten. A call by id
+//       is refused, and a bulk operation leaves the task out.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import type { Output } from '#engine/kernel/wire-types'
 import { idOf, isKnownDone, type TaskRecord } from '#machine'
 import { hasForgottenOutcome } from './forgotten-outcomes.ts'
 import { describeSuperseder, type RelatedTasks, supersededNotes } from './related-tasks.ts'
-import { findCompensatedCaller, mayHaveCompensated } from './step-repairs.ts'
+import {
+  findCompensatedCaller,
+  hasLostCaller,
+  mayHaveCompensated,
+  repeatsCancelledCall,
+} from './step-repairs.ts'
 
 type Hazard = Output<'RepairHazard'>
 
@@ -55,6 +61,18 @@ export function findHazard(
       `its caller ${idOf(caller.key)} took steps after this failure, and may have compensated ` +
       'for it or done the work in another way; set force (--force) if the work is still needed'
     return build('CALLER_COMPENSATED', why)
+  }
+  if (hasLostCaller(related, task)) {
+    const why =
+      'its caller is no longer stored, and may have compensated for this failure or done the ' +
+      'work in another way; set force (--force) if the work is still needed'
+    return build('CALLER_COMPENSATED', why)
+  }
+  if (repeatsCancelledCall(related, task)) {
+    const why =
+      'it would repeat a failed call that somebody has cancelled; cancel it too, or set force ' +
+      '(--force) if the work is still needed'
+    return build('CALL_CANCELLED', why)
   }
   if (mayHaveCompensated(related, task)) {
     const why =

@@ -94,8 +94,29 @@ function findDoubt(
   // A new key does not excuse this in bulk. Only some of these jobs have undone their work, and the
   // others would repeat it.
   if (skipsCompensated && mayHaveCompensated(related, task)) return 'COMPENSATED'
+  if (!isForced && repeatsCancelledCall(related, task)) return 'CALL_CANCELLED'
   const isForgotten = !isForced && !renewsKeys && hasForgottenOutcome(related, task, nowMs)
   return isForgotten ? 'OUTCOME_FORGOTTEN' : undefined
+}
+
+/**
+ * Returns whether the job's redrive would make a call anew whose dead letter somebody has cancelled,
+ * or would redrive such a job. The cancel has promised that no redrive does that work.
+ */
+export function repeatsCancelledCall(related: RelatedTasks, task: TaskRecord): boolean {
+  if (task.state !== 'FAILED' || hasSucceeded(task)) return false
+  return listStepsToRedrive(task.extra?.steps ?? noSteps).some((step) => {
+    const child = step.kind === 'CALL' ? readChild(related, step.task, task.number) : undefined
+    // A child that was cancelled while it was unfinished has ended together with its step.
+    if (child?.state === 'CANCELLED') return child.endedAtMs > step.endedAtMs
+    return child !== undefined && repeatsCancelledCall(related, child)
+  })
+}
+
+/** A failed call outlives its completed caller, whose steps alone would show a compensation. */
+export function hasLostCaller(related: RelatedTasks, task: TaskRecord): boolean {
+  const isFailed = task.state === 'FAILED'
+  return isFailed && listCallsAbove(related, task).some(({ caller }) => caller === undefined)
 }
 
 /** Finds a job above the task that took further steps after the task's failure had reached it. */

@@ -198,7 +198,7 @@ async function explainRerun(
   }))
   // The other hazards have explanations of their own.
   const hazard = findHazard(related, read.task, context.clock.wallMs())
-  if (hazard?.code === 'OUTCOME_FORGOTTEN' || hazard?.code === 'CALLER_COMPENSATED')
+  if (hazard && ['OUTCOME_FORGOTTEN', 'CALLER_COMPENSATED', 'CALL_CANCELLED'].includes(hazard.code))
     ofSteps.unshift({ code: hazard.code, message: hazard.message, time: null })
   if (superseder === undefined) return ofSteps
   const message = `${describeSuperseder(superseder)}; bulk reruns and redrives leave this task out`

@@ -39,6 +39,7 @@ export function describeRepeat(facts: {
   readonly isSuperseded: boolean
   readonly hasCallerMovedOn: boolean
   readonly mayHaveCompensated: boolean
+  readonly hasCancelledCall: boolean
   readonly isOutcomeForgotten: boolean
 }): string | undefined {
   if (facts.hasSucceededLate) {
@@ -47,6 +48,7 @@ export function describeRepeat(facts: {
   if (facts.hasCallerMovedOn) {
     return 'The job that called this one has moved on. A retry does work that it has given up.'
   }
+  if (facts.hasCancelledCall) return 'A retry repeats a call that somebody has cancelled.'
   if (facts.mayHaveCompensated) {
     return (
       'This job took steps after a failure, and may have compensated. A retry keeps its finished ' +
