@@ -112,7 +112,8 @@ test('GROUP-3: a cancel reaches more descendants than one entry sweeps', async (
   assert.equal(await stateOf(inner), 'CANCELLED PARENT_CANCELLED')
   const { byState } = await client.call('CountTasks', { filter: { parentId: inner } })
   assert.deepEqual(byState, [{ state: 'TASK_STATE_CANCELLED', count: '1400' }])
-  await assert.rejects(client.call('RetryTask', { taskId: dead }), /was cancelled/)
+  assert.equal(await stateOf(dead), 'CANCELLED PARENT_CANCELLED')
+  await assert.rejects(client.call('RetryTask', { taskId: dead }), { code: 'TASK_NOT_FAILED' })
 })
 
 test("a schedule's run lasts until the children that it started are over, and fails with them", async (t) => {
