@@ -40,7 +40,7 @@ export function createRestoreReporter(out: Output, options: RestoreOptions, asks
 }
 
 function printPoint(out: Output, point: Restored['point'], options: RestoreOptions): void {
-  const { manifest, archive, completeMs, endMs, passedOver, misdated, furtherInLog } = point
+  const { manifest, archive, completeMs, endMs, passedOver, misdated } = point
   const warn = (text: string): void => out.line(formatRow('warning', text))
   const what = archive === undefined ? 'without an archive' : 'and its archive'
   out.line(`backup/${manifest.backupId} of cluster ${manifest.clusterName}, ${what}`)
@@ -59,12 +59,6 @@ function printPoint(out: Output, point: Restored['point'], options: RestoreOptio
     warn(
       `backup ${misdated.backupId} is dated later but is earlier in the log, so a clock was ` +
         'wrong; if it is of another cluster with this name, give its id to restore it instead',
-    )
-  }
-  if (furtherInLog !== undefined) {
-    warn(
-      `backup ${furtherInLog.backupId} is dated earlier but further in the log; if a clock was ` +
-        'wrong, and the cluster was neither reverted nor created again, give its id to restore it',
     )
   }
   if (archive?.hasClockGoneBack === true && point.toMs !== undefined) {

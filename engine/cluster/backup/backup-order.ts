@@ -53,7 +53,7 @@ export function sortNewestFirst(
 }
 
 /** Puts the backup first that is further in the log. */
-function compareByLog(a: Manifest, b: Manifest): number {
+export function compareByLog(a: Manifest, b: Manifest): number {
   const sumIndexes = ({ parts }: Manifest) => parts.reduce((sum, { index }) => sum + index, 0)
   return positionOf(b) - positionOf(a) || sumIndexes(b) - sumIndexes(a) || b.createdMs - a.createdMs
 }

@@ -176,7 +176,7 @@ test('the log decides between a manual backup and the archive, and not the date 
   assert.equal((await choosePoint(slow.source, {})).manifest.backupId, manual.backupId)
 })
 
-test("an earlier release's backups may be of a cluster that was created again, so the date decides", async (t) => {
+test("an earlier release's backups may be of a cluster that was created again, so the log does not decide", async (t) => {
   const newManual = await archiveOf(t, [span(0, 9)])
   const { manual } = await addBackups(newManual.source, 720 * hourMs, [0, 4])
   assert.partialDeepStrictEqual(await choosePoint(newManual.source, {}), {
@@ -185,10 +185,8 @@ test("an earlier release's backups may be of a cluster that was created again, s
   })
   const oldManual = await archiveOf(t, [span(0, 9)])
   const added = await addBackups(oldManual.source, -hourMs, [1, 12])
-  assert.partialDeepStrictEqual(await choosePoint(oldManual.source, {}), {
-    manifest: added.scheduled,
-    furtherInLog: { backupId: added.manual.backupId },
-  })
+  const both = new RegExp(`${added.scheduled.backupId} .*${added.manual.backupId} `)
+  await assert.rejects(choosePoint(oldManual.source, {}), both)
 })
 
 test("one node's fast clock does not move the end of the archive (ARCHIVE-14)", async () => {

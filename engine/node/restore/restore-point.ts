@@ -14,12 +14,12 @@ import {
   isInFuture,
   mayBeOfOneCluster,
   mayBlameClock,
-  mayShareLog,
   positionOf,
 } from '#engine/cluster/backup/backup-order'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { chooseBackupBefore, surveyChain, wasArchivedAt } from './backup-chain.ts'
 import { orderBackups } from './reverted-log.ts'
+import { explainRivalBackup } from './rival-backup.ts'
 
 export class RestoreError extends Error {
   override readonly name = 'RestoreError'
@@ -53,8 +53,6 @@ export interface RestorePoint {
   readonly isPostdated: boolean
   /** A backup of the same cluster name that has a later date, but was not taken later. */
   readonly misdated?: Manifest | undefined
-  /** A backup with an earlier date and a longer log, which may have been abandoned. */
-  readonly furtherInLog?: Manifest | undefined
   /**
    * An older backup that was not chosen. Its archive is incomplete, but may hold later changes than
    * this point.
@@ -79,15 +77,14 @@ export async function choosePoint(source: BackupStore, asked: PointRequest): Pro
     const which = asked.toMs === undefined ? '' : ` from before ${formatIsoTime(asked.toMs)}`
     throw new RestoreError(`there is no complete backup${which} at ${source.location}`)
   }
+  const doubt = await explainRivalBackup(source, candidates, (asked.clock ?? systemClock).wallMs())
+  if (doubt !== undefined) throw new RestoreError(doubt)
   if (asked.toMs !== undefined) {
     const chosen = await chooseBackupBefore(source, candidates, asked.toMs)
     return await resolvePoint(source, chosen ?? newest, asked)
   }
   const misdated = candidates.find(({ createdMs }) => createdMs > newest.createdMs)
-  const furtherInLog = candidates.find(
-    (one) => mayShareLog(one, newest) && positionOf(one) > positionOf(newest),
-  )
-  return { ...(await chooseLatestPoint(source, candidates, newest, asked)), misdated, furtherInLog }
+  return { ...(await chooseLatestPoint(source, candidates, newest, asked)), misdated }
 }
 
 /**

@@ -215,14 +215,17 @@ const reverts = [
   { name: 'and then passes some of the abandoned backups', liveMs: [5 * dayMs, 6 * dayMs] },
 ]
 for (const { name, liveMs } of reverts) {
-  test(`the live state is restored if a server is reverted ${name}`, async (t) => {
+  test(`a restore asks for the live backup if a server is reverted ${name}`, async (t) => {
     const days = [1, 2, 3, 4].map((day) => day * dayMs)
     const abandoned = await playBranch(new Map(), days)
     const { files, lostMs } = await playBranch(abandoned.files, liveMs)
     const { location, restore, backupIds } = openLocation(t, files, lostMs)
-    for (const request of [{}, { backupId: backupIds.at(-1) }, { toMs: lostMs - 6_000 }]) {
-      const { manifest, taskCount, completeMs, endMs, archive } = await restore(request)
-      assert.deepEqual([manifest.backupId, taskCount], [backupIds.at(-1), 1 + liveMs.length])
+    const backupId = backupIds.at(-1)
+    for (const request of [{}, { toMs: lostMs - 6_000 }]) {
+      await assert.rejects(restore(request), new RegExp(`${backupId} is dated later.*--backup-id`))
+      const point = await restore({ ...request, backupId })
+      const { manifest, taskCount, completeMs, endMs, archive } = point
+      assert.deepEqual([manifest.backupId, taskCount], [backupId, 1 + liveMs.length])
       assert.deepEqual(archive?.problems, [])
       for (const ms of [completeMs, endMs]) assertJustBefore(ms, lostMs)
     }
@@ -230,10 +233,15 @@ for (const { name, liveMs } of reverts) {
   })
 }
 
-test('without an archive, the date decides, and the report names the longer log', async (t) => {
+test('without an archive, a restore names both backups and stops (BACKUP-32)', async (t) => {
   const abandoned = await playBranch(new Map(), [dayMs, 2 * dayMs], false)
   const { files, lostMs } = await playBranch(abandoned.files, [3 * dayMs], false)
   const { restore, backupIds } = openLocation(t, files, lostMs)
-  const { manifest, furtherInLog } = await restore()
-  assert.deepEqual([furtherInLog?.backupId, manifest.backupId], backupIds.slice(-2))
+  await assert.rejects(restore(), new RegExp(`${backupIds.at(-1)} .*${backupIds.at(-2)} `))
+})
+
+test('a restore stops if a server was reverted because its clock was fast', async (t) => {
+  const abandoned = await playBranch(new Map(), [30 * dayMs, 31 * dayMs])
+  const { files, lostMs } = await playBranch(abandoned.files, [dayMs])
+  await assert.rejects(openLocation(t, files, lostMs).restore(), /is dated in the future/)
 })
