@@ -57,7 +57,7 @@ import { recordForms } from './input/record-forms.ts'
 import { readRequestTime } from './input/task-input.ts'
 import { mergeTask } from './input/task-merge.ts'
 import { buildUsedKeyWarning, listContentWarnings } from './input/content-warnings.ts'
-import { sqsWarnings } from './input/sqs-warnings.ts'
+import { checkSqsPayload } from './input/sqs-payload.ts'
 import { taskWarnings } from './input/task-warnings.ts'
 import { addedSecrets } from './input/webhook-references.ts'
 
@@ -221,7 +221,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       if (queue !== current.queue) assertNotDraining(context, [{ namespace, queue }])
       const warnings = taskWarnings('task.', changes, definition)
       const { cause, collected } = read.task.extra ?? {}
-      warnings.push(...sqsWarnings('task.', spec, (cause ?? collected) !== undefined))
+      if ((cause ?? collected) === undefined) checkSqsPayload(v, 'task.', spec, current.spec)
+      v.check()
       if (renewsKey) warnings.push(...warnOfDroppedSignals('new_idempotency_key', read.task))
       const [{ fireAtMs }, nowMs] = [definition, context.clock.wallMs()]
       // A new key drops the job's steps, and with them its waits.

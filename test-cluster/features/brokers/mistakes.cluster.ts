@@ -30,7 +30,7 @@ test('JetStream takes a new task that has the id of a deleted one', async (t) =>
   )
 })
 
-test('a payload that SQS would refuse is warned of in a task, an update and a schedule', async (t) => {
+test('a payload that SQS would refuse is refused in a task, an update and a schedule', async (t) => {
   const { client, namespace } = await joinCluster(t)
   const aws = { accessKeyId: 'example', secretAccessKey: 'example', region: 'us-east-1' }
   await client.credentials.create({ credentialId: 'a', aws, allowedHosts })
@@ -42,22 +42,23 @@ test('a payload that SQS would refuse is warned of in a task, an update and a sc
     task: { namespace, ...later, taskId: 'a', payload: Buffer.from('{}') },
   })
   const cases: [Buffer, RegExp][] = [
-    [Buffer.of(), /^\S*payload is empty/],
-    [Buffer.of(0xff), /^\S*payload is not plain text/],
-    [Buffer.from('a\0'), /^\S*payload is not plain text/],
+    [Buffer.of(), /^\S*payload: is empty/],
+    [Buffer.of(0xff), /^\S*payload: is not plain text/],
+    [Buffer.from('a\0'), /^\S*payload: is not plain text/],
     [Buffer.from('Grüße 🎉\r\n'), /^$/],
   ]
   for (const [payload, expected] of cases) {
     const updateMask = { paths: ['payload'] }
     const taskTemplate = { target, payload }
     const schedule = { namespace, scheduleId: 's', spec: { cron: ['@yearly'] }, taskTemplate }
-    const answers = [
-      await client.call('CreateTask', { task: { namespace, ...later, payload } }),
-      await client.call('UpdateTask', { task: { namespace, taskId: 'a', payload }, updateMask }),
-      await client.call('CreateSchedule', { schedule, validateOnly: true }),
-    ]
-    for (const { warnings } of answers) {
-      assert.match(warnings.map(({ field, message }) => `${field} ${message}`).join(), expected)
+    const answers = await Promise.allSettled([
+      client.call('CreateTask', { task: { namespace, ...later, payload } }),
+      client.call('UpdateTask', { task: { namespace, taskId: 'a', payload }, updateMask }),
+      client.call('CreateSchedule', { schedule, validateOnly: true }),
+    ])
+    for (const answer of answers) {
+      const refusal = answer.status === 'rejected' ? (answer.reason as Error).message : ''
+      assert.match(refusal, expected)
     }
   }
 })

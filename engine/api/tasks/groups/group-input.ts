@@ -21,6 +21,7 @@ import {
   type TaskReferences,
 } from '../input/task-defaults.ts'
 import { parseTaskDefinition, readRequestTime } from '../input/task-input.ts'
+import { checkSqsPayload } from '../input/sqs-payload.ts'
 import { newTaskWarnings } from '../input/task-warnings.ts'
 
 type WireChild = Omit<MessageOutputs['Child'], 'task'> & { readonly task: WireTask | null }
@@ -106,6 +107,7 @@ export function buildChildren(
     const definition = parseTaskDefinition(inherit(context, namespace, task), input)
     bytes += estimateDefinitionBytes(definition)
     if (bytes > apiLimits.childrenBytesMax) throw invalid('children', describeExcess(at))
+    if (task.target?.queue?.sqs && !v.any) checkSqsPayload(v, input.path, definition.spec)
     if (!v.any) warnings.push(...newTaskWarnings(input.path, task, definition))
     const after = [...new Set(child.after)].map((one) => keyOfChild(parent.key, stage, one))
     const keepsExisting = task.ifExists === 'IF_EXISTS_KEEP'

@@ -21,6 +21,7 @@ import {
   type TaskReferences,
   listCallbackQueues,
 } from './task-defaults.ts'
+import { checkSqsPayload } from './sqs-payload.ts'
 import { sha256Hex, parseDedupe } from './task-extras.ts'
 import { parseTaskDefinition, isJson } from './task-input.ts'
 import { newTaskWarnings } from './task-warnings.ts'
@@ -95,6 +96,7 @@ export function buildNewTask(
   const isJob = task.asGiven !== undefined
   // Only a dedupe key or a replacement can change an existing task, which may be another job's.
   if (isJob && command !== plain && command.type === 'CreateTask') command = { ...command, isJob }
+  if (task.target?.queue?.sqs && !isEvent && !v.any) checkSqsPayload(v, path, definition.spec)
   const warnings = v.any ? [] : newTaskWarnings(path, task, definition)
   return { origin, name, command, keepsExisting: ifExists === 'IF_EXISTS_KEEP', isJob, warnings }
 }

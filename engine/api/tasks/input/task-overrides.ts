@@ -11,6 +11,7 @@ import { apiCodec, type MessageOutputs } from '#proto'
 import type { CallContext, ServiceContext } from '#engine/api/request/context'
 import { connectionsOf } from './message-input.ts'
 import { checkPolicyChange, findTimeoutProblem, withPolicy } from './policy-change.ts'
+import { findSqsProblem } from './sqs-payload.ts'
 import {
   assertNotDraining,
   checkReferences,
@@ -105,13 +106,24 @@ export function findOverridesProblem(
   definition: TaskDefinition,
   overrides: Overrides | null | undefined,
 ): string | undefined {
-  if (!overrides?.attemptTimeout) return undefined
-  return findTimeoutProblem(withOverrides(definition, overrides), overrides)
+  return overrides ? findMisfit(definition, overrides)?.problem : undefined
 }
 
 export function assertOverridesFit(definition: TaskDefinition, overrides: Overrides | null): void {
-  const problem = findOverridesProblem(definition, overrides)
-  if (problem !== undefined) throw invalid(`${path}attempt_timeout`, problem)
+  const misfit = overrides && findMisfit(definition, overrides)
+  if (misfit) throw invalid(path + misfit.field, misfit.problem)
+}
+
+function findMisfit(
+  definition: TaskDefinition,
+  overrides: Overrides,
+): { readonly field: string; readonly problem: string } | undefined {
+  if (!overrides.attemptTimeout && !overrides.overridePayload) return undefined
+  const changed = withOverrides(definition, overrides)
+  const ofTimeout = overrides.attemptTimeout && findTimeoutProblem(changed, overrides)
+  if (ofTimeout) return { field: 'attempt_timeout', problem: ofTimeout }
+  const ofPayload = overrides.overridePayload && findSqsProblem(changed.spec)
+  return ofPayload ? { field: 'payload', problem: `the new payload ${ofPayload}` } : undefined
 }
 
 /** Applies overrides that have already been validated. */

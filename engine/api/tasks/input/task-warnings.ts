@@ -6,7 +6,6 @@ import type { RetryPolicy, TaskDefinition } from '#machine'
 import { unusedOptionWarning, type Warning } from '#engine/api/request/warnings'
 import { describeDuration } from '#engine/api/service/time-words'
 import { disputeWarnings } from './ambiguous-jobs.ts'
-import { sqsWarnings } from './sqs-warnings.ts'
 
 type Named = Pick<WireTask, 'retryPolicy' | 'attemptTimeout' | 'callbacks'>
 
@@ -17,8 +16,6 @@ export function newTaskWarnings(
   definition: TaskDefinition,
 ): Warning[] {
   const warnings = taskWarnings(path, task.asGiven ?? task, definition)
-  const isDigest = task.dedupe?.onConflict === 'DEDUPE_CONFLICT_COLLECT'
-  if (task.target?.queue?.sqs) warnings.push(...sqsWarnings(path, definition.spec, isDigest))
   return task.jobDispute === undefined ? warnings : [...disputeWarnings(path, task), ...warnings]
 }
 
