@@ -13,8 +13,8 @@ function judge(hosts: string[], scheduled: boolean[]): string | undefined {
 }
 
 test('HEALTH-3: one machine is no problem if any of its nodes schedules backups', () => {
-  assert.equal(judge(['x', 'x'], [true, false]), 'INFO')
-  assert.equal(judge(['x', 'x'], [false, true]), 'INFO')
+  assert.equal(judge(['x', 'x'], [true, false]), undefined)
+  assert.equal(judge(['x', 'x'], [false, true]), undefined)
   assert.equal(judge(['x', 'x'], [false, false]), 'WARNING')
   assert.equal(judge(['x', 'y'], [true, true]), 'WARNING')
 })

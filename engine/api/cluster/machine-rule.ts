@@ -43,15 +43,10 @@ export function listPlacementFindings(
   )
   const namesakes = findSharedHostNames(state)
   if (namesakes.length > 0) return [...findings, ...namesakes]
-  // There is no finding with one replica, or on a joining node that has not received the topology.
-  if (!isBackedUp || countMachines(state) > 1 || findings.length === 0) return findings
+  if (!isBackedUp || countMachines(state) > 1) return findings
   // One server with backups is a supported size. A second machine shows that the operator wants
   // redundancy, which two cannot give.
-  const text =
-    'this single server has no redundancy: if it fails, no task runs until it is repaired or ' +
-    'restored from its backups (docs/operate/one-server.md)'
-  const note = createFinding('PLACEMENT', text, { subject: '1', severity: 'INFO', warnings: [] })
-  return findings.with(0, note)
+  return findings.slice(1)
 }
 
 const countMachines = (state: Topology): number =>

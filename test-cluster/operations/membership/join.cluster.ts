@@ -81,7 +81,7 @@ test('one server with backups has no problem, and sizes itself by its setting', 
   const { memoryBytes, heapBytesMax } = await a.start().event('starting')
   assert.equal(memoryBytes, 512 << 20)
   assert.ok(Number(heapBytesMax) < 256 << 20, `a heap of ${String(heapBytesMax)} bytes`)
-  assert.match(await a.run('cluster health --wait 1m'), /machines +this single server has no red/)
+  assert.doesNotMatch(await a.run('cluster health --wait 1m'), /not safe yet/)
   const listProblems = () => a.run('problems -A').catch(({ stdout }: { stdout: string }) => stdout)
   const until = (isMet: (problems: string) => boolean) =>
     eventually('the problems', () => listProblems().then((text) => isMet(text) || text))
