@@ -20,6 +20,8 @@ import { describeDuration } from '../service/time-words.ts'
 
 /** A missing worker is reported only after this time, which allows for a restart or a new poll. */
 const workerGraceMs = 5_000
+/** A queue without any worker gets longer, because an autoscaler may be starting the first one. */
+const firstWorkerGraceMs = lateDefaultMs
 
 const stuckRemedy =
   'Restart the worker if the handler hangs. If it only needs longer than its timeout, let it ' +
@@ -121,6 +123,7 @@ export function findMissingWorkers(queue: QueueTotals, scene: ProblemInputs): Pr
   const { id, lateMs } = queue
   if (queue.handlers.size === 0 || lateMs < workerGraceMs) return []
   const workers = workersOf(queue, scene)
+  if (workers.length === 0 && lateMs < firstWorkerGraceMs) return []
   const missing = [...queue.handlers].filter(
     ([name]) =>
       !workers.some(({ handlers }) => !name || handlers.length === 0 || handlers.includes(name)),

@@ -66,12 +66,14 @@ async function everyKind({ page, client, receiver }: DashboardFixture): Promise<
   await client.call('CreateQueue', {
     queue: { queueId: 'slow', rateLimit: { maxDispatchesPerSecond: 0.02 } },
   })
+  const minuteAgo = new Date(Date.now() - 60_000)
   const some = (length: number, task: object) =>
     Array.from({ length }, () => ({ delayMs: 0, ...task }))
   await client.batchCreateTasks([
     ...some(40, { queue: 'slow', webhook }),
     ...some(39, { worker: { handler: 'resize' }, startDeadlineMs: 1_000 }),
-    ...some(2, { worker: { handler: 'sned' } }),
+    // A queue's first worker has a minute to start.
+    ...some(2, { worker: { handler: 'sned' }, delayMs: undefined, scheduleTime: minuteAgo }),
   ])
   await client.call('CreateTask', {
     task: {

@@ -175,6 +175,8 @@ test('an acknowledgement outlives a leader but not its problem, and lost nodes a
     }
     const task = { target: { worker: { handler: 'h' } } }
     await scene.createTasks('first', 1, task)
+    await assertProblems(/^$/)
+    await scene.pass(45)
     await assertProblems(/^no-worker\/default open$/)
     await scene.call('AcknowledgeProblem', { problemId: 'no-worker/default' })
     const leader = await scene.leaderOf(0)
@@ -183,6 +185,7 @@ test('an acknowledgement outlives a leader but not its problem, and lost nodes a
     await scene.call('CancelTask', { taskId: 'first-0' })
     await assertProblems(/^nodes-down open$/)
     await scene.createTasks('second', 1, task)
+    await scene.pass(60)
     await assertProblems(/no-worker\/default open/)
     scene.kill((leader % 3) + 1)
     await assertProblems(/unchecked\/shards open/)

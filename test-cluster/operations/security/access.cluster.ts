@@ -236,8 +236,11 @@ async function checkProblems({ client, connect, keyFor }: Made): Promise<void> {
   const viewer = connect({ apiKey: (await keyFor('VIEWER')).key })
   const editor = connect({ apiKey: (await keyFor('EDITOR')).key })
   await client.namespaces.create('other')
+  // A queue's first worker has a minute to start.
+  const longAgo = { seconds: String(Math.floor(Date.now() / 1_000) - 60) }
   for (const namespace of ['default', 'other']) {
-    await client.call('CreateTask', { task: { namespace, target: { worker: { handler: 'h' } } } })
+    const task = { namespace, target: { worker: { handler: 'h' } }, scheduleTime: longAgo }
+    await client.call('CreateTask', { task })
   }
   const problemId = 'no-worker/default'
   const awaitProblems = (reader: SchedulerClient, expected: RegExp): Promise<true> =>
