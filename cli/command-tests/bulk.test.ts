@@ -31,11 +31,14 @@ test('the number of matches is printed before the operation begins', async () =>
   })
 })
 
-test('a bulk delete says that --force does not apply, and how to undo it', async () => {
+test('a bulk delete refuses --force, and says how to undo it', async () => {
   const started = { ...operation, kind: 'OPERATION_KIND_DELETE_TASKS' }
   node.answers = { CountTasks: {}, BulkDeleteTasks: { operation: started } }
-  const { stderr } = await run(['task', 'delete', '--all', '--force'])
-  assert.match(stderr, /^warning: --force applies only to ids[^]*"schedctl op undo op-1" undoes/)
+  const refused = await run(['task', 'delete', '--all', '--force'])
+  assert.match(refused.stderr, /--force applies only to ids/)
+  assert.deepEqual([refused.code, methods()], [exitCodes.usage, []])
+  const { stderr } = await run(['task', 'delete', '--all'])
+  assert.match(stderr, /"schedctl op undo op-1" undoes/)
 })
 
 test("a schedule's runs are counted by a dry run, which includes the buffered ones", async () => {

@@ -10,6 +10,7 @@ import {
   countCancellable,
   isByFilter,
 } from '../options/bulk.ts'
+import { UsageError } from '../process/failure.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { parsePolicyChange, policyOptions } from '../options/policy-options.ts'
 import { assertChanges } from '../options/request-options.ts'
@@ -106,11 +107,11 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, out, namespace } = session
       if (isByFilter(ids, options, selection)) {
-        // Scripts that pass --force have never lost unfinished tasks by it, and must not start to.
         if (options.force) {
-          out.note(
-            'warning: --force applies only to ids, so unfinished tasks stay; to delete them too, ' +
-              'first run "task cancel --wait" with the same filter',
+          throw new UsageError(
+            '--force applies only to ids',
+            'a filter deletes only finished tasks',
+            'drop --force; to delete the others too, first run "task cancel --wait" with that filter',
           )
         }
         const request = await prepareBulk(session, options, 'deletes', endedStates)
