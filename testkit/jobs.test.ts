@@ -338,20 +338,21 @@ test('a job that has moved still runs in the queue that the application lists', 
   assert.equal((await client.getTask('a')).state, 'COMPLETED')
 })
 
-test('a foreign schedule and an option that is not inherited warn, or are refused if strict', async (t) => {
+test('a foreign schedule and an option that is not inherited are refused', async (t) => {
   const codes: string[] = []
   t.mock.method(process, 'emitWarning', (_: string, { code }: { code: string }) => codes.push(code))
   const when = { cron: '@daily', timeZone: 'Asia/Tokyo', overlap: 'buffer-one' } as const
   const lax = job('lax', { ...when, run() {} })
   const strict = job('strict', { ...when, strict: true, run() {} })
-  const { client } = await working(t, [lax, strict])
+  const eager = job('eager', { cron: '@daily', catchup: 'all', run() {} })
+  const { client } = await working(t, [lax, strict, eager])
   await strict.schedule('b', when)
   await lax.unschedule('missing')
   assert.equal(codes.length, 0)
   const plain = { cron: '@daily', timeZone: 'UTC' }
-  await lax.schedule('a', plain)
-  assert.equal((await client.schedules.get('a')).overlap, 'SKIP')
-  await assert.rejects(strict.schedule('c', plain), /overlap: is set in the job/)
+  await assert.rejects(lax.schedule('a', plain), /overlap: is set in the job/)
+  await assert.rejects(eager.schedule('a', plain), /catchup: is set in the job/)
+  await lax.schedule('a', { ...plain, overlap: 'skip' })
   await assert.rejects(strict.schedule('a', when), /belongs to the job lax/)
   await assert.rejects(strict.unschedule('a'), /belongs to the job lax/)
   await client.schedules.create({
@@ -360,9 +361,10 @@ test('a foreign schedule and an option that is not inherited warn, or are refuse
     task: { webhook: 'https://example.com' },
   })
   await assert.rejects(strict.unschedule('hook'), /belongs to no job/)
-  await lax.unschedule('hook')
+  await assert.rejects(lax.unschedule('hook'), /belongs to no job/)
+  await assert.rejects(lax.schedule('hook', when), /belongs to no job/)
   await strict.unschedule('b')
-  assert.deepEqual(codes, ['OVERLAP_NOT_INHERITED', 'FOREIGN_SCHEDULE'])
+  assert.deepEqual(codes, ['FOREIGN_SCHEDULE'])
   assert.deepEqual(
     (await collect(lax.schedules())).map((one) => one.scheduleId),
     ['a'],

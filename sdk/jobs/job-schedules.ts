@@ -103,14 +103,18 @@ export async function* listSchedules(job: ScheduledJob): AsyncGenerator<Schedule
   }
 }
 
-/** Reports the options of the declared schedule that a caller may expect `when` to inherit. */
-export function checkUninherited({ declaration, strictness }: ScheduledJob, when: When): void {
+/** Refuses a `when` that leaves out an option which the caller may expect it to inherit. */
+export function checkUninherited({ declaration }: ScheduledJob, when: When): void {
   const description =
     "is set in the job's definition, which covers only its declared schedule: pass it to " +
     'schedule() too'
   if ((declaration.overlap ?? 'skip') !== 'skip' && when.overlap === undefined) {
-    const violation = { field: 'overlap', description }
-    strictness.warnOrRefuse('OVERLAP_NOT_INHERITED', violation, declaration.strict)
+    throw invalidArgument('overlap', description)
+  }
+  const { catchup } = declaration
+  const mode = typeof catchup === 'string' ? catchup : catchup?.mode
+  if ((mode ?? 'once') !== 'once' && when.catchup === undefined) {
+    throw invalidArgument('catchup', description)
   }
   const { timeZone = '' } = declaration
   if (timeZone !== '' && timeZone !== 'UTC' && !when.timeZone && dependsOnZone(when)) {

@@ -238,8 +238,8 @@ func findScheduledHandler(schedule *Schedule) string {
 // each zone's offset is a multiple of 15 minutes.
 var zonelessCron = regexp.MustCompile(`^(\*(/(1|3|5|15))? \* \* \* \*(\n|$))+$`)
 
-// checkUninherited reports the options of the job's declared schedule that a caller may expect when
-// to inherit.
+// checkUninherited refuses a when that leaves out an option of the job's declared schedule, which
+// the caller may expect it to inherit.
 func (d *Definition[In, Out]) checkUninherited(when When) error {
 	if d.when == nil {
 		return nil
@@ -253,7 +253,10 @@ func (d *Definition[In, Out]) checkUninherited(when When) error {
 		return invalid("When.TimeZone", fmt.Sprintf(`%s, as %q or "UTC"`, why, zone))
 	}
 	if cmp.Or(d.when.Overlap, OverlapSkip) != OverlapSkip && when.Overlap == "" {
-		return d.warnOrRefuse("OVERLAP_NOT_INHERITED", "When.Overlap", why)
+		return invalid("When.Overlap", why)
+	}
+	if cmp.Or(d.when.Catchup.Mode, CatchupOnce) != CatchupOnce && when.Catchup.Mode == "" {
+		return invalid("When.Catchup", why)
 	}
 	return nil
 }

@@ -345,8 +345,11 @@ func foreignSchedules(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Appli
 		t.Fatal(err)
 	}
 	_, replaced := strict.Schedule(ctx, client, "of-lax", when, none{})
-	_, withoutOverlap := strict.Schedule(ctx, client, "of-strict", schedd.When{Cron: "@yearly"}, none{})
-	for at, err := range []error{replaced, withoutOverlap, strict.Unschedule(ctx, client, "of-lax")} {
+	yearly := schedd.When{Cron: "@yearly"}
+	all := schedd.When{Cron: "@yearly", Catchup: schedd.CatchupPolicy{Mode: schedd.CatchupAll}}
+	_, withoutOverlap := schedd.Define[none, none]("a").Scheduled(when, none{}).Schedule(ctx, client, "a", yearly, none{})
+	_, withoutCatchup := schedd.Define[none, none]("b").Scheduled(all, none{}).Schedule(ctx, client, "b", yearly, none{})
+	for at, err := range []error{replaced, withoutOverlap, withoutCatchup, strict.Unschedule(ctx, client, "of-lax")} {
 		if !errors.Is(err, schedd.ErrInvalidArgument) {
 			t.Errorf("call %d was not refused: %v", at, err)
 		}

@@ -60,23 +60,25 @@ class JobsTest(unittest.TestCase):
         when: Any = {"cron": "@yearly", "time_zone": "Asia/Tokyo", "overlap_policy": "buffer-one"}
         lax = self.app.declaration(name="lax", **when)(lambda: None)
         strict = self.app.declaration(name="strict", strict=True, **when)(lambda: None)
+        eager = self.app.declaration(name="eager", cron="@yearly", catchup="all")(lambda: None)
         self.cluster.run(self.app)
         strict.schedule("of-strict", when)
         plain: Any = {"cron": "@yearly", "time_zone": "UTC"}
         with self.assertLogs("schedd.app") as logs:
-            lax.schedule("of-lax", plain)
-            with self.assertRaisesRegex(SchedulerError, "SCHEDULE_EXISTS"):
-                lax.unschedule("of-strict")
-        self.assertRegex(str(logs.output), "OVERLAP_NOT_INH.*FOREIGN_SCHEDULE")
+            self.assertRaisesRegex(SchedulerError, "SCHEDULE_EXISTS", lax.unschedule, "of-strict")
+        self.assertRegex(str(logs.output), "FOREIGN_SCHEDULE")
         strict.unschedule("of-strict")
         with self.assertRaisesRegex(SchedulerError, "overlap_policy"):
-            strict.schedule("of-strict", plain)
+            lax.schedule("of-lax", plain)
+        with self.assertRaisesRegex(SchedulerError, "catchup"):
+            eager.schedule("of-eager", plain)
+        skip: Any = {"overlap_policy": "skip"}
         with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
-            lax.schedule("of-lax", {"every": "2d"})
+            lax.schedule("of-lax", {**skip, "every": "2d"})
         with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
-            lax.schedule("of-lax", {"cron": ["*/5 * * * *", "*/10 * * * *"]})
-        lax.schedule("of-lax", {"cron": "*/5 * * * *"})
-        lax.schedule("of-lax", {"every": "36h"})
+            lax.schedule("of-lax", {**skip, "cron": ["*/5 * * * *", "*/10 * * * *"]})
+        lax.schedule("of-lax", {**skip, "cron": "*/5 * * * *"})
+        lax.schedule("of-lax", {**skip, "every": "36h"})
         with self.assertRaisesRegex(SchedulerError, "belongs to the job lax"):
             strict.schedule("of-lax", when)
 

@@ -1,6 +1,7 @@
 // Keeps jobs away from each other's schedules. All jobs of a namespace share the ids of schedules,
 // so a shop that names them after its customers could replace Ada's charge with her newsletter.
-//   JOB-8. A job neither replaces nor deletes the schedule of another job that is still declared.
+//   JOB-8. A job neither replaces nor deletes the schedule of another job that is still declared,
+//       or one that sends webhooks or messages.
 //
 // A job writes its schedule with `allow_missing`, and so may not know that the id is taken. An
 // update without it means a schedule that exists, which is how an operator, a configuration file or
@@ -31,10 +32,16 @@ export async function assertMayReplace(
 ): Promise<void> {
   // Only jobs are kept apart. An operator may still turn the schedule into a webhook or a message.
   if (extra?.handler === undefined) return
+  if (schedule.template.extra?.handler === undefined) {
+    // A program without jobs may turn its own webhook into a task for a plain worker.
+    await refresh(context, call)
+    const task = { queue, target: { worker: { handler: extra.handler } } }
+    if (findJobs(context.view, namespaceOf(schedule.key), task).length === 0) return
+  }
   await assertNoOtherOwner(context, schedule, { handler: extra.handler, queue }, call)
 }
 
-/** Throws if the schedule belongs to a declared job other than `caller` (JOB-8). */
+/** Throws if the schedule has no worker, or belongs to another declared job (JOB-8). */
 export async function assertNoOtherOwner(
   context: ServiceContext,
   schedule: ScheduleRecord,
@@ -43,6 +50,12 @@ export async function assertNoOtherOwner(
 ): Promise<void> {
   const { key, template } = schedule
   const handler = template.extra?.handler
+  if (handler === undefined) {
+    const message =
+      `schedule ${key} sends webhooks or messages, and belongs to no job; give the job's schedule ` +
+      'another id, or change this one with `schedctl schedule update` or `schedctl schedule delete`'
+    throw new SchedulerError('SCHEDULE_EXISTS', message, { metadata: { schedule: key } })
+  }
   if (!handler || (handler === caller.handler && template.queue === caller.queue)) return
   await refresh(context, call)
   const listApplications = (job: CallingJob): string[] => {

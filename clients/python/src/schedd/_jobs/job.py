@@ -452,14 +452,19 @@ class Job[**P, R]:
     ) -> tuple[ScheduleFields, bool]:
         """Returns the fields of a run-time schedule, and whether a new one starts at once."""
         fields = self._build_schedule(when, named)
-        own, strictness = self._definition.options, self._definition.signature.strictness
+        own = self._definition.options
         why = (
             "is set in the job's definition, which covers only its declared schedule: "
             "pass it to schedule() too"
         )
         overlap = own.get("overlap_policy") or "skip"
         if overlap.lower() != "skip" and not when.get("overlap_policy"):
-            strictness.warn_or_refuse("OVERLAP_NOT_INHERITED", "overlap_policy", why)
+            raise invalid_argument("overlap_policy", why)
+        catchup: Any = own.get("catchup")
+        mode = catchup["mode"] if isinstance(catchup, Mapping) and "mode" in catchup else catchup
+        mode = getattr(mode, "mode", mode)
+        if isinstance(mode, str) and mode.lower() in ("skip", "all") and not when.get("catchup"):
+            raise invalid_argument("catchup", why)
         zone, default = own.get("time_zone"), dict(fields).get("time_zone", "UTC")
         if zone and zone != default and not when.get("time_zone") and depends_on_zone(when):
             # Inheriting the zone would move the runs of every schedule that is written again.
