@@ -391,7 +391,10 @@ test('a lower priority waits for the disk', async () => {
   assert.equal(await countOvertaken(1, 1_000), 0)
 })
 
-// About every second timing of the resume shows it. docs/reference/queue-rules.md states it.
+// The host's room is dealt in the right order: of 20 admissions, one shard gets 2 for its last urgent
+// tasks, and the other 18 for a lower priority. But each shard commits its own leases, and the
+// attempts that arrive first take the connections that are free. About every second timing of the
+// resume shows it. docs/reference/queue-rules.md states it.
 test("known fault: a lower priority can overtake another shard's last two urgent tasks", async () => {
   const counts = []
   for (let phase = 0; phase < 5; phase += 1) counts.push(await countOvertaken(2, 20, phase))
