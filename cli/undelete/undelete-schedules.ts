@@ -71,7 +71,7 @@ async function undeleteSchedule(
   const queue = isDryRun ? await chooseQueueToValidate(session, own) : own
   const taskTemplate = { ...built.taskTemplate, queue }
   const schedule = { ...built, taskTemplate, maxRuns: String(maxRuns), initialPauseReason }
-  const request = { schedule, validateOnly: isDryRun }
+  const request = { schedule, hasRunBefore: true, validateOnly: isDryRun }
   const answer = await catchRefusal(session.call('CreateSchedule', request))
   if (answer instanceof Refusal) {
     if (answer.code === 'SCHEDULE_EXISTS') return { id, result: 'exists', detail: '' }
@@ -87,7 +87,10 @@ async function undeleteSchedule(
       until: msToSpan(untilMs),
     })
   }
-  remarks.add('Runs that were missed meanwhile are not made up; "schedctl schedule backfill" can.')
+  remarks.add(
+    'Runs that were missed meanwhile are not made up; "schedctl schedule backfill --force" can. ' +
+      'Give it only the time since the deletion, because it would repeat earlier runs.',
+  )
   const until = endsPause ? ` until ${new Date(untilMs).toISOString()}` : ''
   const state = initialPauseReason === '' ? 'active' : `paused${until}`
   const limit =
@@ -103,6 +106,6 @@ function describeSkippedRuns({ id, skippedRuns }: ScheduleCandidate): string {
   if (skippedRuns.length === 0) return ''
   const from = new Date(Math.min(...skippedRuns)).toISOString()
   const until = new Date(Math.max(...skippedRuns) + 1).toISOString()
-  const command = `schedule backfill ${id} --from ${from} --until ${until}`
+  const command = `schedule backfill ${id} --from ${from} --until ${until} --force`
   return `; the deletion skipped waiting runs (${skippedRuns.length}), which "${command}" starts`
 }

@@ -528,6 +528,8 @@ export interface DefineSchedule extends ConditionalWrite {
   readonly step?: ScheduleStep | undefined
   /** If true, the schedule's unfinished runs also get the new template. */
   readonly updatesRuns: boolean
+  /** If true, the new schedule's earlier times may have run under a predecessor (OUTCOME-9). */
+  readonly hasRunBefore?: boolean | undefined
   /**
    * The schedule's newest occurrence, present only if the update changes the times. The command
    * then applies only if no newer occurrence has been handled since, and may move the schedule's

@@ -203,7 +203,7 @@ describe('ICAL-4: files as they are published', () => {
     const weekends = file('DTSTART:20000101\nRRULE:FREQ=WEEKLY;BYDAY=SA,SU')
     const { days, warnings } = parseIcalDays(weekends, nowMs)
     assert.deepEqual([days[0]?.date, days.at(-1)?.date], ['2025-01-04', '2036-12-21'])
-    assert.partialDeepStrictEqual(warnings, [{ code: 'PAST_DAYS_LEFT_OUT' }])
+    assert.deepEqual(warnings, [])
     assert.deepEqual(warningsOf(file('DTSTART:20191225')), [
       'NO_FUTURE_DAYS has no date in the future: the last is 2019-12-25',
     ])

@@ -108,16 +108,14 @@ export function parseIcalDays(text: string, nowMs: number, options: IcalOptions 
     search: { daysLeft: searchedDaysMax },
   }
   // Backfills of schedules use past days, so keep them all if there is room. Otherwise keep the
-  // days since the start of last year, which is enough to catch up on missed runs.
+  // days since the start of last year, which is enough to catch up on missed runs. A backfill of
+  // earlier years notes that their days are unknown.
   const recentMs = Date.UTC(new Date(nowMs).getUTCFullYear() - 1, 0, 1)
-  const whole = tryExpand(taken, { ...expansion, fromMs: -Infinity })
-  const found = whole ?? tryExpand(taken, { ...expansion, fromMs: recentMs })
+  const found =
+    tryExpand(taken, { ...expansion, fromMs: -Infinity }) ??
+    tryExpand(taken, { ...expansion, fromMs: recentMs })
   if (found === undefined) {
     throw new IcalError(`has more than ${daysMax} days: leave out events, or use weekdays and cron`)
-  }
-  if (whole === undefined) {
-    const message = `has more days than fit: those before ${formatIsoDate(recentMs)} are left out`
-    remarks.push({ code: 'PAST_DAYS_LEFT_OUT', message })
   }
   const days = [...found.days]
     .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -44,6 +44,7 @@ const texts = {
   HAS_RUN: 'left out, because a run has taken place or is under way',
   IN_EARLIER_BACKFILL: 'left to an earlier backfill, which has not finished',
   RAN_ON_ANOTHER_DAY: 'left out, because the run was on another day, before a calendar changed',
+  BEFORE_CALENDAR: "in a year before a calendar's first date, so they may fall on a holiday",
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
   STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',
   HAS_CHILDREN: 'with children, which are cancelled too if unfinished, whatever the filter says',

@@ -16,8 +16,6 @@ const callback = (event: string, consecutiveFailures: number): object[] => [
 
 const expected: Readonly<Record<string, readonly (readonly [object, RegExp])[]>> = {
   Schedule: [
-    [{ jitter }, /^RUNS_LOST schedule.jitter .*up to 1 minute 30 seconds.*skips/],
-    [{ jitter, overlapPolicy: 'OVERLAP_POLICY_CANCEL_OTHER' }, /ends it before it starts/],
     [{ jitter, maxConcurrentRuns: 2 }, /^$/],
     [{ pausePolicy: { resumeAfter: seconds(5) } }, /resume_after has no effect/],
     [{ callbacks: callback('RECOVERY', 2) }, /without one for CONSECUTIVE_FAILURES/],
@@ -68,4 +66,29 @@ test('options that defeat each other are named', async (t) => {
   const tasks = [{ target, taskId: 'a' }, task, task]
   assert.match(await told('TaskService/BatchCreateTasks', { tasks }), /^\S+ tasks\[1\]\.[^\n]+$/)
   assert.match(await told('TaskService/UpdateTask', { task: { ...task, taskId: 'a' } }), /only 4/)
+})
+
+test('SCHEDULE-46: settings that lose runs are refused, unless they are stored', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const plain = { scheduleId: 's', spec: everyMinute, taskTemplate: template }
+  const create = (options: object, more: object = {}) =>
+    fixture.schedules('CreateSchedule', { schedule: { ...plain, ...options }, ...more })
+  const update = (changes: object) =>
+    fixture.schedules<{ warnings: Warning[] }>('UpdateSchedule', {
+      schedule: { scheduleId: 's', ...changes },
+    })
+  const expiring = {
+    catchup: { mode: 'CATCHUP_MODE_ALL', window: seconds(7_200) },
+    taskTemplate: { ...template, startDeadline: seconds(600) },
+  }
+  await assert.rejects(create({ jitter }), /schedule.jitter: .*up to 1 minute 30 seconds.*skips/)
+  const cancelling = { jitter, overlapPolicy: 'OVERLAP_POLICY_CANCEL_OTHER' }
+  await assert.rejects(create(cancelling), /ends it before it starts/)
+  await assert.rejects(create(expiring), /expires by the start_deadline/)
+
+  await create({ jitter }, { hasRunBefore: true })
+  await create({ jitter }, { allowExisting: true })
+  const { warnings } = await update({ description: 'new' })
+  assert.partialDeepStrictEqual(warnings, [{ code: 'RUNS_LOST' }])
+  await assert.rejects(update({ jitter: { ...jitter, max: seconds(120) } }), /schedule.jitter/)
 })

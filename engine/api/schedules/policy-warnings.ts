@@ -1,20 +1,11 @@
 // Warns about options of a schedule or its task template that conflict with each other, so that
 // runs would be lost or an option would have no effect.
 
-import { followsStartDeadline } from '#engine/leader/schedules/catchup-window'
-import type { ScheduleTimes } from '#engine/leader/schedules/schedule-times'
-import type { SchedulePolicy, TaskDefinition } from '#machine'
+import type { SchedulePolicy } from '#machine'
 import { apiLimits } from '#proto'
 import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
-import { describeDuration } from '../service/time-words.ts'
-import { sqsWarnings } from '../tasks/input/sqs-warnings.ts'
 import { taskWarnings } from '../tasks/input/task-warnings.ts'
-
-interface Defined {
-  readonly policy: SchedulePolicy
-  readonly template: TaskDefinition
-  readonly times: ScheduleTimes
-}
+import { type Defined, findLostRuns } from './lost-runs.ts'
 
 export function policyWarnings(defined: Defined, nowMs: number): Warning[] {
   const { policy, template, times } = defined
@@ -22,41 +13,11 @@ export function policyWarnings(defined: Defined, nowMs: number): Warning[] {
   // A schedule in the oldest storage format has no user-chosen template or policies to check.
   if (taskTemplate === null) return []
   return [
-    ...checkJitterOverlap(defined, nowMs),
-    ...checkCatchUpDeadline(defined),
+    ...findLostRuns(defined, nowMs),
     ...findUnusedOptions(policy),
     ...findUnusedCallbacks(policy),
     ...taskWarnings('schedule.task_template.', taskTemplate, template, true),
-    ...sqsWarnings('schedule.task_template.', template.spec, false),
   ]
-}
-
-/**
- * Warns if jitter delays a run past later occurrences. A run counts as unfinished from its
- * scheduled time, so the overlap policy applies to it even while it waits out its jitter.
- */
-function checkJitterOverlap({ policy, times }: Defined, nowMs: number): Warning[] {
-  const { overlap, concurrentRunsMax } = policy
-  const { isRandom, maxMs } = times.stored.jitter
-  const jitterMs = isRandom ? maxMs : times.jitterMs(nowMs)
-  if (jitterMs === 0 || overlap === 'ALLOW_ALL' || overlap === 'BUFFER_ALL') return []
-  const next = times.evaluator.preview(nowMs, apiLimits.nextTimesCount)
-  const places = concurrentRunsMax + (overlap === 'BUFFER_ONE' ? 1 : 0)
-  if (!next.some((timeMs, at) => (next[at + places] ?? Infinity) <= timeMs + jitterMs)) return []
-  const fate = overlap.endsWith('_OTHER') ? 'ends it before it starts' : 'skips occurrences'
-  const message =
-    `delays a run by ${isRandom ? 'up to ' : ''}${describeDuration(jitterMs)}, beyond later ` +
-    `occurrences, so the overlap policy ${fate}; shorten it, or use ALLOW_ALL`
-  return [{ code: 'RUNS_LOST', field: 'schedule.jitter', message }]
-}
-
-function checkCatchUpDeadline({ policy, template: { startDeadlineMs } }: Defined): Warning[] {
-  if (policy.catchup !== 'ALL' || startDeadlineMs === 0) return []
-  if (startDeadlineMs >= policy.catchupWindowMs || followsStartDeadline(policy)) return []
-  const message =
-    `cannot run what was missed more than ${describeDuration(startDeadlineMs)} ago: ` +
-    'it expires by the start_deadline; raise that, or set catchup.window to 8783h, which follows it'
-  return [{ code: 'RUNS_LOST', field: 'schedule.catchup.mode', message }]
 }
 
 /**

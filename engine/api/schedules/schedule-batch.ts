@@ -110,7 +110,7 @@ function toSingleRequest(
   }
   const requestId = requestIds[position] || (batchId && sha256Hex(`${batchId}\n${position}`))
   const schedule = { ...given, namespace: given.namespace || batch.namespace }
-  return { schedule, requestId, validateOnly: false, allowExisting }
+  return { schedule, requestId, validateOnly: false, allowExisting, hasRunBefore: false }
 }
 
 function splitIntoEntries(items: readonly Item[]): Iterable<Item[]> {

@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import type { Warning } from '../request/warnings.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import {
+  at,
   get,
   createTestSchedule,
   minuteMs,
@@ -71,6 +72,28 @@ test('an update keeps the occurrences of a pause, unless it changes the times', 
   assert.equal(await resume(), 0)
   assert.equal((await occurrences(fixture, startMs))[0], '6: SKIPPED PAUSED')
 })
+
+for (const level of [16, 17]) {
+  for (const [excluded, expected] of [
+    [9, [1, 2, 3]],
+    [1, [2, 3]],
+    [2, [1, 3]],
+  ] as const) {
+    test(`at level ${level}, excluding minute ${excluded} keeps the rest of a pause`, async (t) => {
+      const { fixture, startMs } = await start(t)
+      fixture.level = level
+      await createTestSchedule(fixture, { catchup })
+      await fixture.schedules('PauseSchedule', name)
+      await fixture.pass(3 * minuteMs)
+      const spec = { excludeTimes: [at(startMs + excluded * minuteMs)] }
+      const request = { schedule: { ...name, spec } }
+      await fixture.schedules('UpdateSchedule', request)
+      await fixture.schedules('ResumeSchedule', { ...name, catchUp: true })
+      await fixture.lead()
+      assert.deepEqual(await runAll(fixture, startMs), expected)
+    })
+  }
+}
 
 test('an update of the target warns of the runs that keep the old one', async (t) => {
   const { fixture } = await start(t)

@@ -22,6 +22,7 @@ import { checkQuota } from '../tasks/calls/task-quotas.ts'
 import { usageReader } from '../tasks/calls/usage-reader.ts'
 import { warnOfCalendars, warnOfStrandedTime } from './calendar-warnings.ts'
 import { resolveCatchup } from './catchup-bounds.ts'
+import { checkLostRuns } from './lost-runs.ts'
 import {
   requireAccepted,
   locateSchedule,
@@ -102,6 +103,10 @@ export async function planCreation(
   // Reject a schedule without a future time, unless it already exists. This call may be a retry
   // that arrives after the schedule's only time has passed.
   if (!first && (await tryReadSchedule(context, name, call)) === undefined) throw neverRunsError()
+  // A schedule that exists, or is being undeleted, was accepted before.
+  const losses = checkLostRuns(checked, nowMs)
+  if (losses.any && !request.hasRunBefore && !(await tryReadSchedule(context, name, call)))
+    throw losses.toError()
   const reason = given.initialPauseReason
   const command: Define = {
     ...buildDefineCommand(key, checked, first ?? never),
@@ -110,6 +115,7 @@ export async function planCreation(
     pause: reason === '' ? undefined : { reason, by: '' },
     step: undefined,
     updatesRuns: false,
+    hasRunBefore: request.hasRunBefore || undefined,
     requestHash,
   }
   const warnings = [

@@ -20,6 +20,7 @@ import { listRunWarnings } from '../tasks/input/content-warnings.ts'
 import { describeInFlightAttempt } from '../tasks/calls/task-calls.ts'
 import { warnOfCalendars } from './calendar-warnings.ts'
 import { dropDefaultsOfOldMode } from './catchup-bounds.ts'
+import { checkLostRuns } from './lost-runs.ts'
 import {
   requireAccepted,
   requireWrittenSchedule,
@@ -38,6 +39,7 @@ import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
 import { toSubmittedSchedule, runsLeft } from './schedule-output.ts'
 import { assertMayReplace } from './schedule-owner.ts'
 import { warnOfOldTarget, warnOfSkippedPause } from './schedule-warnings.ts'
+import { assertAddedTimesRun, keepsPastTimes } from './single-times.ts'
 import { planContinuation } from './time-change.ts'
 import { type Created, createSchedule } from './schedule-creation.ts'
 import {
@@ -101,8 +103,9 @@ async function tryCreate(
   call: CallContext,
   updateHash: number,
 ): Promise<Created | 'AGAIN'> {
+  const creation = { ...request, allowExisting: false, hasRunBefore: false }
   try {
-    return await createSchedule(context, { ...request, allowExisting: false }, call, updateHash)
+    return await createSchedule(context, creation, call, updateHash)
   } catch (error) {
     if (error instanceof SchedulerError && error.code === 'SCHEDULE_EXISTS') return 'AGAIN'
     throw error
@@ -140,14 +143,23 @@ async function tryUpdate(
     ? []
     : warnOfOldTarget(schedule, checked.template, subject.nowMs)
   const nowMs = context.clock.wallMs()
+  const before = tryCompileTimes(context, schedule)
+  const stored = before && { ...schedule, policy: lifeOf(schedule).policy, times: before }
+  checkLostRuns(checked, nowMs, stored).check()
+  const oldSpec = decodeSchedule(schedule.spec).message.spec
+  const newSpec = checked.stored.message.spec
+  // A declaration lists all its times, also those that have passed by the time of its deploy.
+  if (!update.allowMissing && call.isApplied !== true)
+    assertAddedTimesRun(oldSpec, newSpec, checked.times.evaluator, nowMs)
   const isSameSpec = hasSameTimes(schedule, checked)
   // Ignore COMPLETED when only validating. ApplyResources validates every schedule with that state,
   // so that times in the past are not an error.
   const completes = staysCompleted(context, changes) && !update.validateOnly
   const usesUpRuns = runsLeft({ ...lifeOf(schedule), policy: checked.policy }) === 0
-  const keepsTimes = isSameSpec && !completes && !usesUpRuns
-  // If the times are unchanged, leave the occurrences of the current pause unsettled, since a
-  // resume may still catch up on them.
+  const keepsTimes =
+    (isSameSpec || keepsPastTimes(oldSpec, newSpec, nowMs)) && !completes && !usesUpRuns
+  // If the past times are unchanged, leave the occurrences of the current pause unsettled, since
+  // a resume may still catch up on them.
   const pausedAtMs = keepsTimes ? lifeOf(schedule).pause?.atMs : undefined
   const untilMs = pausedAtMs === undefined ? nowMs : Math.min(nowMs, pausedAtMs - 1)
   const lacksOutcomes = isDue(schedule, untilMs) && (await readLacksOutcomes(context, read, call))
@@ -158,12 +170,13 @@ async function tryUpdate(
     await writeSchedule(context, read, { type: 'StepSchedule', key, step }, call)
     return 'AGAIN'
   }
+  const open = pausedAtMs === undefined ? undefined : findUnsettledPosition(schedule, step, nowMs)
   const continuation = planContinuation({
     schedule,
     step,
-    before: tryCompileTimes(context, schedule),
+    before,
     after: checked,
-    hasSameTimes: isSameSpec,
+    hasSameTimes: isSameSpec || open !== undefined,
     nowMs,
   })
   const { settledMs, lastOccurrence, kept, timeline } = continuation
@@ -181,7 +194,6 @@ async function tryUpdate(
       warnings,
     }
   }
-  const open = pausedAtMs === undefined ? undefined : findUnsettledPosition(schedule, step, nowMs)
   const { runningCount, buffer, lastEndMs } = lifeOf(schedule)
   const runs = {
     isRunning: runningCount + buffer.length + (step?.items.length ?? 0) > 0,

@@ -9,6 +9,8 @@
 //   OUTCOME-4. A schedule's lists are removed with it, and the runs that it leaves behind never
 //       enter the lists of a later schedule with the same id.
 //   OUTCOME-7. Neither a trigger nor a backfill runs a time whose success the schedule remembers.
+//   OUTCOME-9. A schedule that comes back after its deletion counts all earlier times as forgotten,
+//       so no backfill takes them for missed.
 
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
@@ -116,6 +118,16 @@ export function visitRemembering(records: RecordReader, scheduleKey: string): vo
   const [recentKey, olderKey] = outcomeListKeys(scheduleKey)
   const recent = records.readOutcomeList(recentKey)
   if (recent !== undefined && isAboutToFill(recent)) records.readOutcomeList(olderKey)
+}
+
+/** Gives a new schedule empty lists, which say that its past is unknown (OUTCOME-9). */
+export function markPastAsForgotten(state: State, schedule: ScheduleRecord): void {
+  if (!isRuleActive(state, 'schedulesRememberOccurrences')) return
+  const { key, number: scheduleNumber, createdAtMs } = schedule
+  const [recentKey, olderKey] = outcomeListKeys(key)
+  const forgottenUntilMs = createdAtMs + 1
+  putList(state, undefined, { key: olderKey, scheduleNumber, outcomes: [], forgottenUntilMs })
+  putList(state, undefined, { key: recentKey, scheduleNumber, ...empty })
 }
 
 /** Removes the lists of a schedule that is being deleted (OUTCOME-4). */

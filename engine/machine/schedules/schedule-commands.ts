@@ -41,7 +41,7 @@ import {
 } from './jittered-runs.ts'
 import { findEarlyItems } from './early-runs.ts'
 import { appendPauseSpan, keepEarlierReasons } from './past-pauses.ts'
-import { forgetOutcomes, readSucceededTimes } from './remembered-outcomes.ts'
+import { forgetOutcomes, readSucceededTimes, markPastAsForgotten } from './remembered-outcomes.ts'
 import { hasReplacedPayload, planRunUpdate } from './run-updates.ts'
 import { attributeSkipsToPause, rememberPause } from './paused-runs.ts'
 import { occurrenceKey } from './occurrence-name.ts'
@@ -264,6 +264,7 @@ function create(state: State, command: DefineSchedule): Outcome {
     },
   }
   insertSchedule(state, schedule)
+  if (command.hasRunBefore === true) markPastAsForgotten(state, schedule)
   updateScheduleEnd(state, schedule)
   return ok(1)
 }

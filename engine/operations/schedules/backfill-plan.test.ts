@@ -123,6 +123,32 @@ for (const level of [16, 17]) {
   })
 }
 
+test('a schedule that was undeleted needs force for its past (OUTCOME-9)', async (t) => {
+  const { call, pass, complete, skip, dryRun, backfill, node } = await start(t)
+  await pass(1)
+  await complete(1)
+  const { schedule } = await call<{ schedule: object }>('ScheduleService/GetSchedule', {
+    scheduleId,
+  })
+  await runOperation(node(), 'OperationService/BulkDeleteTasks', { filter: { scheduleId } })
+  await call('ScheduleService/DeleteSchedule', { scheduleId })
+  await call('ScheduleService/CreateSchedule', { schedule, hasRunBefore: true })
+  await assert.rejects(backfill(0, 0), refusal)
+  assert.equal(await dryRun(0, 0, { force: true }), '1, MAY_HAVE_RUN 1')
+  await skip(1)
+  assert.equal(await dryRun(2, 2), '1, MISSED 1')
+})
+
+test("a backfill notes the times before its calendar's first year", async (t) => {
+  const { call, startMs, dryRun } = await start(t)
+  const date = `${new Date(startMs).getUTCFullYear()}-12-25`
+  await call('CalendarService/CreateCalendar', { calendar: { calendarId: 'c', days: [{ date }] } })
+  const spec = { calendars: [{ calendarId: 'c' }] }
+  await call('ScheduleService/UpdateSchedule', { schedule: { scheduleId, spec } })
+  const lastYear = -366 * dayMinutes
+  assert.equal(await dryRun(lastYear, lastYear + 1), '2, MISSED 2, BEFORE_CALENDAR 2')
+})
+
 test('the shard refuses a page that was planned for an earlier schedule (SCHEDULE-42)', async (t) => {
   const { node, startMs } = await start(t)
   const { number = 0 } = node().shard.replica.machine.readSchedule('default/s') ?? {}

@@ -40,7 +40,7 @@ const countedPerPage = 10_000
 
 const decodeOnce = memoized(decodeOperation)
 
-type StepContext = TimesContext & Pick<ResourceContext, 'store'>
+type StepContext = TimesContext & Pick<ResourceContext, 'store' | 'view'>
 
 interface Step extends HistorySource {
   readonly context: StepContext
@@ -92,7 +92,10 @@ async function countPage(step: Step): Promise<PageResult> {
     const code = isTaken ? 'IN_EARLIER_BACKFILL' : dryRunNotes[verdict]
     addNote(result, code, occurrenceKey(name.key, nominalMs))
   }
-  if (request.dryRun) return { ...result, succeeded: open.size }
+  if (request.dryRun) {
+    noteTimesBeforeCalendars(step, result, [...open])
+    return { ...result, succeeded: open.size }
+  }
   const previousMs = cursor === '' ? undefined : Number(cursor)
   const rangesMax = computeRangesMax(request, details.terms?.times.length ?? 0)
   const coverage = addCoveredTimes(details, { previousMs, times, open }, rangesMax)
@@ -182,10 +185,11 @@ function cutAtMaximum({ request, details, options }: Step, page: BackfillPage): 
 
 /** Builds the result of a page's times, up to the first that has found no room. */
 function buildResult(
-  { name, details, cursor }: Step,
+  step: Step,
   { times, isLast }: BackfillPage,
   runs: readonly { readonly nominalMs: number; readonly answer: RunAnswer }[],
 ): PageResult {
+  const { name, details, cursor } = step
   const answers = new Map(runs.map(({ nominalMs, answer }) => [nominalMs, answer]))
   const refusedAt = times.findIndex(({ nominalMs }) => answers.get(nominalMs) === 'NO_ROOM')
   const handled = refusedAt < 0 ? times : times.slice(0, refusedAt)
@@ -208,7 +212,28 @@ function buildResult(
     if (verdict === 'RAN_ON_ANOTHER_DAY')
       addNote(result, verdict, occurrenceKey(name.key, nominalMs))
   }
+  noteTimesBeforeCalendars(
+    step,
+    result,
+    made.map(({ nominalMs }) => nominalMs),
+  )
   return result
+}
+
+/**
+ * Notes the runs in the years before a calendar's first date, whose holidays are unknown. The import
+ * of a large file, for example, keeps only the days since the start of last year.
+ */
+function noteTimesBeforeCalendars(step: Step, result: PageResult, times: readonly number[]): void {
+  const { context, name, schedule } = step
+  const { spec } = context.cache.timesOf(schedule).stored.message
+  const firstYears = (spec?.calendars ?? []).flatMap(({ calendarId }) => {
+    const days = context.view.calendar(name.namespace, calendarId)?.message.days ?? []
+    return days.length === 0 ? [] : Math.min(...days.map(({ date }) => Number(date.slice(0, 4))))
+  })
+  const knownFromMs = Date.UTC(Math.max(1970, ...firstYears), 0, 1)
+  const early = times.filter((timeMs) => timeMs < knownFromMs)
+  addNote(result, 'BEFORE_CALENDAR', occurrenceKey(name.key, early[0] ?? 0), early.length)
 }
 
 function explainFailure(

@@ -66,7 +66,7 @@ test('fields that a newer build added at the end are ignored', async () => {
         RunTask: 6,
         DeleteTask: 8,
         RemoveSchedule: 9,
-        DefineSchedule: 17,
+        DefineSchedule: 18,
       }
       // In these fields 0 is a real value, so the placeholder is null.
       if (drawn.type === 'AdvanceClock') while (whole.length < 5) whole.push(null)

@@ -227,6 +227,7 @@ const declared: Declarations = {
     lastOccurrence: optional(lastOccurrence, { since: 11 }),
     zoneOffsets,
     expectedNumber: checkedSchedule,
+    hasRunBefore: optional(flag, { since: 17, isDroppable: true, none: 0 }),
   },
   PauseSchedule: {
     code: 32,

@@ -261,6 +261,7 @@ export function arbitraryScheduleCommands(definition: fc.Arbitrary<TaskDefinitio
       lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),
       zoneOffsets,
       expectedNumber: maybe(positive),
+      hasRunBefore: maybe(yes),
     }),
     PauseSchedule: complete({
       type: typed('PauseSchedule'),

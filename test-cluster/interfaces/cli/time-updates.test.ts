@@ -43,6 +43,16 @@ test('TIMING-1: a new timing replaces the only kind, and is refused beside sever
   assert.equal(await listRuns('a', 3), '01T09,02T09,03T09')
 })
 
+test('an added time that would never run is refused', async () => {
+  const limits = '--exclude-time 2029-03-08 --end 2030-01-01'
+  await schedctl(`schedule create --id n --every 6h ${limits} --worker w`)
+  const add = (time: string) => schedctl(`schedule update n --add-time ${time}`, exitCodes.usage)
+  assert.match(await add('2026-01-01T05:00Z'), /has passed, so it would never run/)
+  assert.match(await add('2029-03-08T05:00Z'), /is excluded/)
+  assert.match(await add('2031-01-01T05:00Z'), /outside the schedule's start and end/)
+  await schedctl('schedule update n --add-time 2029-03-08T05:00Z --remove-exclude-time 2029-03-08')
+})
+
 test('TIMING-1: a single time that has passed does not stand in the way', async () => {
   await schedctl('schedule create --id p --every 6h --time 2020-01-01T05:00Z --worker w')
   await schedctl('schedule update p --cron 30_7_*_*_*')

@@ -68,7 +68,9 @@ class Scenario {
     await cluster.until(timetable.created)
     if (c.subject === 'tasks') await this.createTasks(c)
     else {
-      const request = { schedule: buildSchedule(c) }
+      // Only a schedule that was accepted before may have a window beyond its start deadline.
+      const hasRunBefore = c.catchup === 'ALL' && c.startDeadline > 0 && c.window > 0
+      const request = { schedule: buildSchedule(c), hasRunBefore }
       this.recordReply('schedule', await cluster.call('ScheduleService/CreateSchedule', request))
     }
     await cluster.until(timetable.eventFrom - 0.5)
