@@ -247,7 +247,7 @@ export class Columns {
       throw new UsageError(
         `there is no column "${first.name}"`,
         `there are ${names.join(', ')}`,
-        'add it, or correct --payload-columns',
+        'add it, correct --payload-columns, or delete any title above the header',
       )
     }
     this.matched = matched
@@ -260,7 +260,8 @@ export class Columns {
       const [name, other] = names.filter((one) => isSameName(one, wanted))
       if (name !== undefined && other === undefined) return name
       const what = `there is ${name === undefined ? 'no' : 'more than one'} column "${wanted}"`
-      throw new UsageError(what, `there are ${names.join(', ')}`, 'correct it, or --at-columns')
+      const remedy = 'correct it or --at-columns, or delete any title above the header'
+      throw new UsageError(what, `there are ${names.join(', ')}`, remedy)
     })
   }
 
