@@ -163,6 +163,8 @@ export const rulesSince = {
   schedulesRememberOccurrences: 17,
   /** A step's start, which is computed from its duration, never precedes its attempt. */
   stepsStartInTheirAttempts: 17,
+  /** A wait for a signal remembers which outcomes of its attempt came before it (CLIENT-63). */
+  waitsAreNumbered: 17,
   /** A job whose process has died may have begun a step, so its timeouts stay (SIGNAL-4). */
   crashesMayHideSteps: 17,
   /** The first lost lease is free even if the task ran alone, or on a node (ATTEMPT-8). */

@@ -92,6 +92,30 @@ test('CLIENT-63: the loser of a race reaches its wait before the winner ends it'
   assert.equal(await handle.result({ timeout: 0 }), 'paid')
 })
 
+for (const timeout of ['2h', '30m'] as const) {
+  test(`CLIENT-63: a loser that begins without a step reaches its wait of ${timeout}`, async (t) => {
+    const { client, clock, deploy } = await openPayouts(t)
+    const payout = await deploy(async (context) => {
+      const { step, task } = context
+      let isOver = false
+      const listen = async (): Promise<void> => {
+        await delay(50)
+        if (!isOver) await step.waitFor('veto', { timeout })
+      }
+      const work = async (): Promise<void> => {
+        while ((await client.getTask(task.taskId)).steps?.signalCount !== 1) await delay(10)
+      }
+      await Promise.race([listen(), step.run('work', work)])
+      isOver = true
+      await step.sleep('cooling-off', '1h')
+      return await pay(context)
+    })
+    const handle = await payout.enqueue()
+    await clock.advance('3601s')
+    assert.equal(await handle.result({ timeout: 0 }), 'paid')
+  })
+}
+
 test('CLIENT-63: a redriven step leads past the wait that followed its failure', async (t) => {
   const { client, clock, deploy } = await openPayouts(t)
   const payout = await deploy(async (context) => {

@@ -34,5 +34,8 @@ function wasSeenAfter(step: StepRecord, wait: StepRecord): boolean {
   // The other kinds answer only in a later pass than the one that has stored them.
   const answersAtOnce = step.kind === 'RUN' || step.kind === 'ENQUEUE'
   const isOfLaterPass = answersAtOnce ? step.token > wait.token : step.token >= wait.token
-  return isOfLaterPass || step.endedAtMs > wait.startedAtMs + clockSkewMs
+  if (isOfLaterPass) return true
+  if (step.token === wait.token && step.sequence !== undefined && wait.sequence !== undefined)
+    return step.sequence >= wait.sequence
+  return step.endedAtMs > wait.startedAtMs + clockSkewMs
 }

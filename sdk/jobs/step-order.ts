@@ -101,8 +101,10 @@ export class StepOrder {
   }
 
   #hasGapBefore(position: number): boolean {
-    if (!this.mayHaveBranches || this.#patienceMs < 1) return false
+    if (this.#patienceMs < 1) return false
+    // Such a wait shows that there is another branch, even if that has not taken any step yet.
     if (this.#guard.hasUnclaimedWaitBefore(position)) return true
+    if (!this.mayHaveBranches) return false
     return this.#journal.hasUnclaimedOutcome(this.#lastPosition + 1, position)
   }
 

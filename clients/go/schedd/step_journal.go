@@ -4,6 +4,7 @@ package schedd
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 )
@@ -65,7 +66,7 @@ func (s *steps) claim(name string, kind StepKind, t *ticket) (_ string, stored J
 		}
 	}
 	if s.guard.noteClaim(name) {
-		s.order.wakeFirst()
+		s.order.wakeUntil(math.Inf(1))
 	}
 	return name, stored, nil
 }

@@ -118,13 +118,13 @@ func (s *steps) awaitReplay(t *ticket) {
 	}
 }
 
-// awaitGoroutines waits until all earlier outcomes are claimed, or a goroutine shows itself (CLIENT-62).
-// It needs the mutex, and releases it while it waits.
+// awaitGoroutines waits until all earlier outcomes and waits are claimed, or a goroutine shows itself
+// (CLIENT-62). It needs the mutex, and releases it while it waits.
 func (s *steps) awaitGoroutines(t *ticket) {
 	o := &s.order
 	for !o.mayHaveBranches && !s.isOver && o.startPatience >= time.Millisecond && slices.Contains(o.queue, t) {
 		gap := s.findFirstUnclaimed()
-		if gap >= len(s.assigned) || float64(gap) > t.position {
+		if (gap >= len(s.assigned) || float64(gap) > t.position) && !s.guard.hasUnclaimedWaitBefore(t.position) {
 			return
 		}
 		deadline := time.Now().Add(o.startPatience)

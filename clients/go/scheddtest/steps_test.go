@@ -241,3 +241,43 @@ func TestWaitsBehindSemaphore(t *testing.T) {
 	catchUp(t, cluster, func() bool { return !read().EndTime.IsZero() })
 	expect(t, must(handle.Result(t.Context())), "3")
 }
+
+// In a replay the winner's outcome is there at once, and would cancel the loser before its stored wait.
+func TestCancelledLoserReachesItsWait(t *testing.T) {
+	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
+		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
+	}
+	cluster, app := scheddtest.Start(t, "--attempt-wait", "1m"), &schedd.Application{Name: "payouts"}
+	read := func(id string) *schedd.Task { return must(app.Client.Tasks.Get(t.Context(), id)) }
+	payout := schedd.Define[none, string]("payout")
+	payout.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (string, error) {
+		listening, stopListening := context.WithCancel(ctx)
+		defer stopListening()
+		go func() {
+			select {
+			case <-listening.Done():
+			case <-time.After(50 * time.Millisecond):
+				_, _, _ = schedd.WaitFor[bool](listening, job, "veto", 2*time.Hour)
+			}
+		}()
+		_, err := schedd.RunStep(ctx, job, "work", func(context.Context, *schedd.Job) (none, error) {
+			for read(job.Task.ID).Steps == nil {
+				time.Sleep(10 * time.Millisecond)
+			}
+			return none{}, nil
+		})
+		if err != nil {
+			return "", err
+		}
+		stopListening()
+		if err := job.Sleep(ctx, "cooling-off", time.Hour); err != nil {
+			return "", err
+		}
+		return schedd.RunStep(ctx, job, "pay", func(context.Context, *schedd.Job) (string, error) { return "paid", nil })
+	})
+	cluster.Work(app)
+	handle := must(payout.Enqueue(t.Context(), app.Client, none{}))
+	catchUp(t, cluster, func() bool { return read(handle.ID).Snoozed })
+	cluster.Advance(time.Hour + time.Second)
+	expect(t, read(handle.ID).EndTime.IsZero(), "false")
+}

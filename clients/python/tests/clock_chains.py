@@ -108,6 +108,29 @@ class ChainsTest(unittest.TestCase):
         with self.assertRaisesRegex(JobFailed, "a signal needs a name of its own"):
             ignored.result(WAIT)
 
+    def test_a_cancelled_loser_that_begins_without_a_step_reaches_its_stored_wait(self) -> None:
+        async def listen() -> None:
+            await asyncio.sleep(0.1)
+            await step.await_for("veto", bool, timeout="2h")
+
+        async def work() -> None:
+            tasks, task_id = self.app.async_client.tasks, current_task().task_id
+            while not (steps := (await tasks.get(task_id)).steps) or steps.signal_count == 0:
+                await asyncio.sleep(0.01)
+
+        @self.app.job
+        async def payout() -> str:
+            loser = asyncio.create_task(listen())
+            await step.arun("work", work)
+            loser.cancel()
+            await step.asleep("cooling-off", "1h")
+            return await step.arun("pay", lambda: "paid")
+
+        self.cluster.run(self.app)
+        handle = payout.enqueue()
+        self.cluster.advance("3601s")
+        self.assertEqual(handle.state(), "COMPLETED")
+
     def test_a_whole_chain_takes_a_start_time_and_a_priority(self) -> None:
         runs = []
 

@@ -26,7 +26,10 @@ export interface StepReport {
   /** The key of the task that the step has created, or ''. */
   readonly task: string
   readonly log: readonly LogLine[]
-  /** The worker's number for the outcome, which rises within its attempt (STEP-14). */
+  /**
+   * The worker's number for the outcome, which rises within its attempt (STEP-14). A stored wait
+   * for a signal has the lowest number of the outcomes that followed it in its attempt.
+   */
   readonly sequence?: number | undefined
 }
 

@@ -23,7 +23,7 @@ import { hasEnded } from '../tasks/task-rules.ts'
 import { collectEarlySignal } from './signals.ts'
 import { listFailingSteps } from './step-failures.ts'
 import { copyResult, findStep, hasRoomForResult, putSteps } from './step-list.ts'
-import { placeBySequence } from './step-order.ts'
+import { numberWait, placeBySequence } from './step-order.ts'
 import { announceUnseenEnd } from './step-waits.ts'
 
 const stale: Outcome = { ok: false, code: 'STALE_LEASE', version: 0 }
@@ -52,7 +52,8 @@ export function saveStep(state: State, { key, token, step, child }: SaveStep): O
   // The old cluster may have begun the same sleep earlier, and have gone past it (RESTORED-4).
   markIfMayHaveRunBeforeRestore(state, task)
   const saved = { ...mergeReport(before, fitStartToAttempt(state, step, task.lease)), token }
-  const steps = placeBySequence(putSteps(task.extra?.steps ?? noSteps, [saved]))
+  const earlier = task.extra?.steps ?? noSteps
+  const steps = placeBySequence(putSteps(earlier, [numberWait(state, earlier, saved)]))
   const renewed = countForgivenAttempts(task, steps, token)
   if (step.state === 'RETRYING') {
     const attemptsBefore = Math.min(renewed, task.extra?.attemptsBefore ?? 0)

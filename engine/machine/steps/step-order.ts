@@ -31,6 +31,20 @@ export function placeBySequence(steps: Steps): Steps {
   return at < 0 ? steps : { ...steps, list: steps.list.slice(0, -1).toSpliced(at, 0, last) }
 }
 
+/**
+ * Gives a new wait for a signal the number of its attempt's next outcome. The wait moves in the list
+ * when it ends, and a replay still has to know which outcomes the handler saw after it (CLIENT-63).
+ */
+export function numberWait<Step extends Pick<StepRecord, 'kind' | 'token' | 'sequence'>>(
+  state: State,
+  { list }: Steps,
+  step: Step,
+): Step {
+  if (step.kind !== 'SIGNAL' || !isRuleActive(state, 'waitsAreNumbered')) return step
+  const outcomes = list.filter(({ kind, token }) => kind !== 'SIGNAL' && token === step.token)
+  return { ...step, sequence: Math.max(0, ...outcomes.map(({ sequence = 0 }) => sequence)) + 1 }
+}
+
 /** Gives the unseen outcomes their final places, because an attempt is about to get them. */
 export function placeUnseenSteps(steps: Steps): Steps {
   const unseen = steps.list.filter(({ isUnseen }) => isUnseen === true)

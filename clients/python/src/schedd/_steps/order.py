@@ -143,7 +143,9 @@ class StepOrder:
             ticket.signal.clear()
             with self.lock:
                 turn, is_first = self._turn, self._queue[0] is ticket
-                has_gap = is_first and self._has_gap_before(ticket)
+                has_gap = is_first and self._has_gap_before(ticket.position)
+                # Such a wait shows that there is a branch, even if that has taken no step yet.
+                has_branches = self.may_have_branches or self._lacks_wait_before(ticket.position)
                 # Whoever comes back for another step has reacted to the last answer.
                 is_calm = ticket.taker is self.last_taker
                 is_calm |= not is_answer and self._settled_turn == turn
@@ -153,7 +155,7 @@ class StepOrder:
                 yield self.settle()
                 settled_turn = self._settled_turn = turn
                 deadline = monotonic() + self._patience_seconds
-            elif not has_gap or not self.may_have_branches or self._patience_seconds < 0.001:
+            elif not has_gap or not has_branches or self._patience_seconds < 0.001:
                 return
             elif (seconds := deadline - monotonic()) > 0:
                 yield Pause(seconds)
@@ -164,7 +166,7 @@ class StepOrder:
                 self._last_position = ticket.position
 
     def _await_threads(self, ticket: Ticket, position: float) -> Plan:
-        """Lets a thread begin if an earlier outcome is unclaimed (CLIENT-62).
+        """Lets a thread begin if an earlier outcome or wait is unclaimed (CLIENT-62).
 
         A branch of `step.gather` does not wait, since its later siblings run in the same thread.
         """
@@ -172,7 +174,7 @@ class StepOrder:
             is_own = ticket.mode == "thread" and ticket.branch.parent is None
             if not is_own or self.may_have_branches or self._start_patience_seconds < 0.001:
                 return
-            if not self._journal.has_unclaimed_outcome(self._last_position, position):
+            if not self._has_gap_before(position):
                 return
             ticket.signal.clear()
             self._starter = ticket
@@ -212,12 +214,15 @@ class StepOrder:
         self._journal.free_names(ticket.turn, failed_turn)
         self._turn += 1
 
-    def _has_gap_before(self, ticket: Ticket) -> bool:
-        # An inline step may have been let through, and its outcome follows no wait.
-        is_stored = ticket.position <= self._journal.stored_count - 1
-        if is_stored and self._guard.has_unclaimed_wait_before(ticket.position):
+    def _has_gap_before(self, position: float) -> bool:
+        if self._lacks_wait_before(position):
             return True
-        return self._journal.has_unclaimed_outcome(self._last_position, ticket.position)
+        return self._journal.has_unclaimed_outcome(self._last_position, position)
+
+    def _lacks_wait_before(self, position: float) -> bool:
+        # An inline step may have been let through, and its outcome follows no wait.
+        is_stored = position <= self._journal.stored_count - 1
+        return is_stored and self._guard.has_unclaimed_wait_before(position)
 
     def _wake_held(self) -> None:
         for ticket in self._held:
