@@ -33,6 +33,8 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
         refusedRepairs,
       "another job's schedule and an option that is not inherited warn, or are refused if strict":
         refusedSchedules,
+      'GROUP-3: a cancel reaches more descendants than one entry sweeps':
+        "a cancel now also ends the job's failed children",
       'do not multiply a slow job, which is listed as a problem':
         'a job with the default timeout is no longer retried beside its handler',
       'a step warns once for each job of options that it does not know, and goes on':
