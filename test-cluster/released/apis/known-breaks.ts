@@ -19,6 +19,9 @@ const knownBreaks: Readonly<Record<Language, readonly RegExp[]>> = {
     // This field follows the dozens that it inherits, so it moves whenever its base gains one. A
     // new release keeps this entry.
     /^schedd\._results\.Created(Task|Schedule)\.__init__\(existing\): Positional/,
+    // The default of a limit still equals 0, but can be told from a 0 that a caller has written.
+    /\(max_(attempts|(concurrent_|catchup_)?runs|dispatches_per_second)\): Parameter default/,
+    /\(max_concurrent_dispatches\): Parameter default/,
   ],
   go: [],
 }
