@@ -47,7 +47,7 @@ export interface AttemptBase {
 export interface WebhookAttempt extends AttemptBase {
   readonly webhook: WebhookRequest
   readonly message?: undefined
-  /** The value of the `task-stamp` header. The runs of schedules have none. */
+  /** The value of the `task-stamp` header. Without one, a known id counts as a repeat. */
   readonly stamp?: string | undefined
 }
 

@@ -4,8 +4,8 @@
 //       generation and differ in their creation. In every other case it counts as a repeat.
 //
 // The generation grows with each restore. A restored cluster has forgotten the tasks of its lost
-// period, so applications and groups create those again, and their work must not be done twice. The
-// runs of schedules have no stamp, because their ids name their times.
+// period, so applications and groups create those again, and their work must not be done twice. A
+// task has no stamp if its id can only return as a repeat, like that of a schedule's run.
 
 import { parseStoredStamp } from './answer.ts'
 import { getHeader, type HeaderSource } from './headers.ts'

@@ -204,3 +204,20 @@ test('a webhook is stamped by its creation and by the restores so far, unless it
   const stamps = changes.map((one) => buildWebhook({}, one)).map((one) => one.webhook && one.stamp)
   assert.deepEqual(stamps, ['0:0-1', '0:8-2', '1:0-1', '0:4-3', undefined, undefined])
 })
+
+test('a webhook that may repeat an earlier record has no stamp (RECEIVER-15)', () => {
+  const hasStamp = (change: object): boolean => {
+    const attempt = buildWebhook({}, change as Partial<TaskRecord>)
+    return attempt.webhook !== undefined && attempt.stamp !== undefined
+  }
+  const [hash, unique] = ['a'.repeat(26), '5'.repeat(32)]
+  const generated = [`t-${unique}`, `o-${hash}@${unique}`, `d-${hash}@${unique}`]
+  for (const id of generated) {
+    assert.equal(hasStamp({ key: `n/${id}` }), false, id)
+    assert.equal(hasStamp({ key: `n/${id}-receipt` }), true, id)
+    assert.equal(hasStamp({ key: `n/receipt-${id}` }), true, id)
+  }
+  const revision = { index: 4, keyIndex: 0, outdatedToken: 0 }
+  assert.equal(hasStamp({ extra: { revision: { ...revision, hasLostAttempts: true } } }), false)
+  assert.equal(hasStamp({ extra: { revision: { ...revision, hasLostAttempts: false } } }), true)
+})

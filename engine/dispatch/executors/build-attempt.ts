@@ -101,6 +101,9 @@ function buildCreationStamp(task: TaskRecord): string {
 /** A restore and a forced recovery raise the fencing tokens by this much (BACKUP-6). */
 const tokensPerGeneration = 2 ** 32
 
+/** Matches the key of a task whose id the server has generated (new-task.ts). */
+const generatedKey = /\/(?:t-|[do]-[0-9a-f]{26}@)[0-9a-f]{32}$/
+
 /**
  * Builds the stamp by which a receiver tells a task from an earlier one with its id (RECEIVER-15).
  * It is derived from the record, so that nobody has to remember the ids of removed tasks.
@@ -109,6 +112,11 @@ function buildWebhookStamp(task: TaskRecord, token: number): string | undefined 
   const { createdAtMs, number, origin } = task.extra?.cause?.task ?? task
   // A run's id names its time, so a run that is created again is still the same run.
   if (origin !== undefined) return undefined
+  // A generated id returns only when its request is repeated, after the first record was removed.
+  if (generatedKey.test(task.key)) return undefined
+  // This task has replaced one whose answer a proxy may have lost. Like an update, that must not
+  // have the work done again unless the client renews the key (CONTENT-1).
+  if (task.extra?.revision?.hasLostAttempts === true) return undefined
   return `${Math.floor(token / tokensPerGeneration)}:${createdAtMs}-${number}`
 }
 
