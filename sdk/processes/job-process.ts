@@ -75,8 +75,10 @@ export class JobProcess {
       reportIfPortTaken(readProperty(event, 'error')),
     )
     // To node:cluster this process is a primary, which would fork all its workers again (PROCESS-6).
-    process.getBuiltinModule('node:cluster').once('fork', () => {
-      if (this.#isReady) return
+    const cluster = process.getBuiltinModule('node:cluster')
+    cluster.on('fork', () => {
+      // A job may fork another script. A fork of this one is start-up code that has been slow.
+      if (this.#isReady && cluster.settings.exec !== process.argv[1]) return
       send({ type: 'forked' })
       killOwnGroup()
     })

@@ -8,15 +8,24 @@ import { application, isJobProcess, job } from '#sdk'
 
 const [, , way] = process.argv
 const client = { endpoints: [process.env['SCHEDCTL_ENDPOINTS'] ?? ''] }
-const app = application({ name: 'trial', jobs: [job('pid', { run: () => process.pid })], client })
+const hasRun = Promise.withResolvers<void>()
+const app = application({
+  name: 'trial',
+  jobs: [job('pid', { run: () => hasRun.resolve() })],
+  client,
+})
 
 const mayFork = way !== 'guarded' || !isJobProcess()
-if (cluster.isPrimary && isMainThread && mayFork) {
+if (way === 'late') {
+  // The primary works too, and its job process forks only once it has run a job.
+  void app.work({ processes: 1 })
+  if (isJobProcess()) void hasRun.promise.then(() => setImmediate(() => cluster.fork()))
+} else if (cluster.isPrimary && isMainThread && mayFork) {
   const generation = Number(process.env['GENERATION'] ?? 0) + 1
   if (generation > 2) throw new Error('the program has multiplied')
   process.env['GENERATION'] = String(generation)
   if (way === 'thread') void new Worker(import.meta.filename, { argv: [way] })
   else cluster.fork().on('exit', (code) => process.exit(code))
 } else {
-  await app.work({ processes: 1, ...(way !== 'cluster' && { entry: import.meta.url }) })
+  await app.work({ processes: 1, ...(way === 'thread' && { entry: import.meta.url }) })
 }

@@ -236,8 +236,7 @@ const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
 
 async function checkForking(trial: Trial): Promise<void> {
   const refusals = {
-    cluster: /entry.* is required under node:cluster/,
-    entry: /a job process called cluster\.fork\(\)/,
+    cluster: /a job process called cluster\.fork\(\)/,
     thread: /processes.* would multiply/,
   }
   for (const [way, refusal] of Object.entries(refusals)) {
@@ -251,6 +250,12 @@ async function checkForking(trial: Trial): Promise<void> {
   assert.doesNotMatch(trial.log, /has multiplied/)
 }
 
+async function checkLateFork(trial: Trial): Promise<void> {
+  trial.startWorker(['late'])
+  await enqueue(trial, 'pid')
+  await trial.waitForLog(/process called cluster\.fork\(\)/)
+}
+
 test('a Node worker runs its jobs in processes', { concurrency: 3 }, async (t) => {
   const cluster = await clusterFor(t, { nodes: 1, shards: 4 })
   await cluster.start()
@@ -261,6 +266,9 @@ test('a Node worker runs its jobs in processes', { concurrency: 3 }, async (t) =
     ),
     t.test('a program that runs itself again never multiplies', async (sub) =>
       checkForking(await Trial.create(sub, cluster, forking)),
+    ),
+    t.test('nor does one that forks after its job process is ready', async (sub) =>
+      checkLateFork(await Trial.create(sub, cluster, forking)),
     ),
   ])
 })
