@@ -27,6 +27,13 @@ export const isBucket = (location: string): boolean => location.startsWith('s3:'
 export const resolveLocation = (given: string): string =>
   /^[a-z\d]+:/i.test(given) ? given : resolve(given)
 
+/**
+ * A bucket is run by others, and is often readable by more people than the nodes are. A directory is
+ * protected like the data directory, which is not encrypted either.
+ */
+export const encryptsBackups = ({ backup = '', encryptBackups }: InitOptions): boolean =>
+  encryptBackups ?? isBucket(backup)
+
 /** Returns undefined if no backups were asked for. */
 export function planBackups(options: InitOptions, env: Environment): BackupPlan | undefined {
   const { backupEvery, encryptBackups, s3SecretFile, s3Authority } = options

@@ -7,7 +7,12 @@ import { backupTools, type NodeConfig, parseConfig, setupTools } from '#engine'
 import type { InitOptions } from './options.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
-import { findBackups, planBackups, prepareBackupDirectory } from './backup-location.ts'
+import {
+  encryptsBackups,
+  findBackups,
+  planBackups,
+  prepareBackupDirectory,
+} from './backup-location.ts'
 import { bringUp, storeContext } from './bring-up.ts'
 import {
   assertNoData,
@@ -95,7 +100,7 @@ async function createCluster(
   const place = buildFirstLocation(options, options.address ?? findOnlyAddress())
   const dataDirectory = resolveDataDirectory(options)
   const plan = planBackups(options, process.env)
-  const backupKey = options.encryptBackups === true ? await makeBackupKey() : undefined
+  const backupKey = encryptsBackups(options) ? await makeBackupKey() : undefined
   const backup = plan && { ...plan.backup, ...(backupKey && { encryptTo: [backupKey.recipient] }) }
   const ownSettings = () => ({
     node: { id: 1, dataDirectory, mayFoundCluster: false, ...buildMemorySetting(options) },

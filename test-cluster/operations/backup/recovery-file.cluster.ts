@@ -55,7 +55,7 @@ test('a lost cluster comes back on three machines from an encrypted bucket', asy
   if (minio === undefined) return
   const { endpoint, accessKeyId, secretAccessKeyFile = '' } = buildS3Config(minio)
   const key = `--s3-access-key-id ${accessKeyId} --s3-secret-file ${secretAccessKeyFile}`
-  const s3 = `--s3-endpoint ${endpoint} ${key} --encrypt-backups`
+  const s3 = `--s3-endpoint ${endpoint} ${key}`
   const init = `init ${here} --shards 1 --allow-network 10.1.0.0/16 ${s3} --backup`
   const a = await machineFor(t, 'a')
   await assert.rejects(a.setUp(`${init} s3://missing/prod`), /can not be read[^]*NoSuchBucket/)
