@@ -118,6 +118,37 @@ interface Update extends RequestOf<'UpdateSchedule'> {
   readonly requestHash: number
 }
 
+const readSpec = ({ spec }: ScheduleRecord): ScheduleMessage['spec'] =>
+  decodeSchedule(spec).message.spec
+
+/** Merges the update into the stored schedule, and throws unless the result may replace it. */
+async function checkUpdate(
+  context: ScheduleContext,
+  read: ReadSchedule,
+  { changes, updateMask, allowMissing }: Update,
+  call: CallContext,
+): Promise<CheckedSchedule> {
+  const { schedule } = read
+  const nowMs = context.clock.wallMs()
+  const v = new Violations()
+  const mask = updateMask?.paths ?? []
+  const change = { current: toSubmittedSchedule(schedule), changes, mask, nowMs }
+  const merged = keepInputForm(schedule, mergeMasked(v, { message: 'Schedule', ...change }))
+  v.check()
+  const given = dropDefaultsOfOldMode(schedule, merged, changes.catchup)
+  const checked = await checkSchedule(context, { ...read, before: schedule, nowMs }, given, call)
+  if (allowMissing) await assertMayReplace(context, schedule, checked.template, call)
+  const times = tryCompileTimes(context, schedule)
+  const stored = times && { template: schedule.template, policy: lifeOf(schedule).policy, times }
+  checkLostRuns(checked, nowMs, stored).check()
+  // A declaration lists all its times, also those that have passed by the time of its deploy.
+  if (!allowMissing && call.isApplied !== true) {
+    const { spec } = checked.stored.message
+    assertAddedTimesRun(readSpec(schedule), spec, checked.times.evaluator, nowMs)
+  }
+  return checked
+}
+
 async function tryUpdate(
   context: ScheduleContext,
   read: ReadSchedule,
@@ -126,31 +157,10 @@ async function tryUpdate(
 ): Promise<Output<'UpdateScheduleResponse'> | 'AGAIN'> {
   const { schedule, key } = read
   const { changes, etag, requestHash } = update
-  const v = new Violations()
-  const change = {
-    current: toSubmittedSchedule(schedule),
-    changes,
-    mask: update.updateMask?.paths ?? [],
-    nowMs: context.clock.wallMs(),
-  }
-  const merged = keepInputForm(schedule, mergeMasked(v, { message: 'Schedule', ...change }))
-  v.check()
-  const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
-  const given = dropDefaultsOfOldMode(schedule, merged, changes.catchup)
-  const checked = await checkSchedule(context, subject, given, call)
-  if (update.allowMissing) await assertMayReplace(context, schedule, checked.template, call)
-  const ofRuns = update.updatePendingTasks
-    ? []
-    : warnOfOldTarget(schedule, checked.template, subject.nowMs)
+  const checked = await checkUpdate(context, read, update, call)
   const nowMs = context.clock.wallMs()
-  const before = tryCompileTimes(context, schedule)
-  const stored = before && { ...schedule, policy: lifeOf(schedule).policy, times: before }
-  checkLostRuns(checked, nowMs, stored).check()
-  const oldSpec = decodeSchedule(schedule.spec).message.spec
-  const newSpec = checked.stored.message.spec
-  // A declaration lists all its times, also those that have passed by the time of its deploy.
-  if (!update.allowMissing && call.isApplied !== true)
-    assertAddedTimesRun(oldSpec, newSpec, checked.times.evaluator, nowMs)
+  const ofRuns = update.updatePendingTasks ? [] : warnOfOldTarget(schedule, checked.template, nowMs)
+  const [oldSpec, newSpec] = [readSpec(schedule), checked.stored.message.spec]
   const isSameSpec = hasSameTimes(schedule, checked)
   // Ignore COMPLETED when only validating. ApplyResources validates every schedule with that state,
   // so that times in the past are not an error.
@@ -174,14 +184,14 @@ async function tryUpdate(
   const continuation = planContinuation({
     schedule,
     step,
-    before,
+    before: tryCompileTimes(context, schedule),
     after: checked,
     hasSameTimes: isSameSpec || open !== undefined,
     nowMs,
   })
   const { settledMs, lastOccurrence, kept, timeline } = continuation
   const warnings = [
-    ...collectWarnings(key, checked, subject.nowMs),
+    ...collectWarnings(key, checked, nowMs),
     ...warnOfCalendars(context, read.namespace, checked.times),
     ...ofRuns,
     ...continuation.warnings,

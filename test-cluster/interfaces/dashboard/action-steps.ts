@@ -57,19 +57,15 @@ async function warning({ page, client, namespace, receiver }: SharedDashboard): 
   await page.goto(`/#/${namespace}/schedules/often`)
   await button(page, 'Edit').click()
   const form = page.getByRole('dialog')
-  for (const section of await form
-    .locator('details.section:not([open]) > summary')
-    .elementHandles())
-    await section.click()
-  await form.getByLabel('Jitter', { exact: true }).fill('10m')
+  await form.getByLabel('When').fill('0 9 31 * *')
   await press(form, 'Save')
-  await awaitAlert(form, /jitter[^]*Press the button again/)
+  await awaitAlert(form, /31[^]*Press the button again/)
   await saveScreenshots(page, 'warning-before-saving')
   const read = async () =>
-    (await client.call('GetSchedule', { namespace, scheduleId: 'often' })).schedule?.jitter
-  assert.equal(await read(), null)
+    (await client.call('GetSchedule', { namespace, scheduleId: 'often' })).schedule?.spec?.cron
+  assert.deepEqual(await read(), ['* * * * *'])
   await submit(page, 'Schedule often saved.')
-  assert.ok(await read())
+  assert.deepEqual(await read(), ['0 9 31 * *'])
 }
 
 async function pauseSelected(shown: SharedDashboard): Promise<void> {

@@ -332,7 +332,9 @@ async function checkSchedules(rig: Rig): Promise<void> {
   }
   for (const [scheduleId, fields] of Object.entries(schedules)) {
     const taskTemplate = { target, payload: Buffer.from(scheduleId) }
-    await client.call('CreateSchedule', { schedule: { ...fields, scheduleId, taskTemplate } })
+    const schedule = { ...fields, scheduleId, taskTemplate }
+    // Only a schedule that was accepted before may have a jitter beyond its next run.
+    await client.call('CreateSchedule', { schedule, hasRunBefore: scheduleId === 'jittered' })
   }
   const until = toTimestamp(Date.now() + dayMs)
   await client.call('PauseSchedule', { scheduleId: 'timed', reason: 'a day off', until })
