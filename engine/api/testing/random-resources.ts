@@ -140,12 +140,20 @@ class Generator {
         .map((n) => `OVERLAP_POLICY_${n}`),
       maxConcurrentRuns: fc.nat(9),
       bufferLimit: fc.nat(9),
-      catchup: this.optionalFields({
-        mode: fc.constantFrom('SKIP', 'ONCE', 'ALL').map((name) => `CATCHUP_MODE_${name}`),
-        window: this.span(10, 600),
-        maxCatchupRuns: fc.nat(9),
-        misfireGrace: this.span(1, 600),
-      }),
+      // With the mode ALL, a window beyond the start deadline would be refused.
+      catchup: fc.oneof(
+        this.optionalFields({
+          mode: fc.constantFrom('CATCHUP_MODE_SKIP', 'CATCHUP_MODE_ONCE'),
+          window: this.span(10, 600),
+          maxCatchupRuns: fc.nat(9),
+          misfireGrace: this.span(1, 600),
+        }),
+        this.optionalFields({
+          mode: fc.constant('CATCHUP_MODE_ALL'),
+          maxCatchupRuns: fc.nat(9),
+          misfireGrace: this.span(1, 600),
+        }),
+      ),
       jitter: this.jitter(),
       maxRuns: fc.nat(9).map(String),
       pausePolicy: this.optionalFields({
@@ -264,7 +272,8 @@ class Generator {
 
   private jitter(): Arbitrary<object> {
     const mode = this.fc.constantFrom('JITTER_MODE_STABLE', 'JITTER_MODE_RANDOM')
-    return this.fc.record({ max: this.span(0, 60), mode })
+    // A jitter that reaches a schedule's next run would be refused.
+    return this.fc.record({ max: this.span(0, 50), mode })
   }
 
   private pause(): Arbitrary<object> {
