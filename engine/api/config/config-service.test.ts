@@ -181,7 +181,7 @@ test('pruning deletes only unlisted matches of the selector, up to a limit', asy
   const task = { taskId: 't', queue: 'old-1', target: { webhook: { url } } }
   await fixture.ask('TaskService/CreateTask', { task })
   const done = summarizeChanges(await apply(fixture, [mail], prune))
-  assert.match(done[2] ?? '', /^old-1 DELETE .* holds 1 tasks/, 'each tells of its own')
+  assert.match(done[2] ?? '', /^old-1 DELETE .* holds 1 task /, 'each tells of its own')
   const left = await exportAllPages(fixture, { kinds: ['RESOURCE_KIND_QUEUE'] })
   const ids = left.map((resource) => (resource as typeof mail).queue.queueId)
   assert.deepEqual(ids, ['by-hand', 'mail', 'old-1'])

@@ -22,3 +22,20 @@ test('a namespace is deleted only when its last task is gone', async (t) => {
   }
   await remove()
 })
+
+test('an id that no URL can hold is refused', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const target = { worker: { handler: 'send' } }
+  for (const id of ['.', '..']) {
+    const schedule = { scheduleId: id, spec: { cron: ['@daily'] }, taskTemplate: { target } }
+    const creations = [
+      () => fixture.ask('TaskService/CreateTask', { task: { taskId: id, target } }),
+      () => fixture.ask('ScheduleService/CreateSchedule', { schedule }),
+      () => fixture.ask('QueueService/CreateQueue', { queue: { queueId: id } }),
+      () => fixture.ask('QueueService/UpdateQueue', { queue: { queueId: id }, allowMissing: true }),
+    ]
+    for (const create of creations) await assert.rejects(create(), /no URL can hold/)
+  }
+  const all = fixture.ask('NamespaceService/CreateNamespace', { namespace: { namespace: '-' } })
+  await assert.rejects(all, /stands for all namespaces/)
+})

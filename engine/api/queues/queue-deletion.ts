@@ -57,7 +57,7 @@ export async function deleteQueue(
     const numbers = await readQueueNumbers(context, name, call)
     const [live, dead] = [liveCount(numbers), numbers.byState.FAILED]
     if (live > 0) {
-      const problem = `queue ${key} holds ${live} tasks that have not ended`
+      const problem = `queue ${key} holds ${live} ${live === 1 ? 'task that has' : 'tasks that have'} not ended`
       throw busyError('queue', key, `${problem}; cancel them first, or delete it with force`)
     }
     if (dead > 0) {

@@ -120,7 +120,7 @@ async function operated(fixture: ScheduleFixture, operationId: string): Promise<
 test('a queue with tasks that have not ended is deleted by force only', async (t) => {
   const fixture = await start(t)
   await create(fixture, 'waits')
-  await assert.rejects(remove(fixture), /holds 1 tasks that have not ended/)
+  await assert.rejects(remove(fixture), /holds 1 task that has not ended/)
   await fixture.ask('TaskService/CancelTask', { taskId: 'waits' })
   assert.equal((await remove(fixture, { requestId: 'once' })).operation, null)
   assert.equal(await stateOf(fixture), 'gone')

@@ -85,6 +85,12 @@ export function checkTaskId(v: Violations, field: string, value = ''): string {
   return value
 }
 
+/** Refuses to give a new task or resource an id that clients remove from the path of a URL. */
+export function checkNewId(v: Violations, field: string, id: string | undefined): void {
+  if (id === '.' || id === '..')
+    v.add(field, `cannot be "${id}", which no URL can hold; add a letter`)
+}
+
 export function checkRequestId(v: Violations, value = '', field = 'request_id'): string {
   if (value !== '' && !namePatterns.requestId.test(value)) {
     v.add(field, 'must be 1 to 128 visible ASCII characters')

@@ -14,7 +14,7 @@ import { apiCodec } from '#proto'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { buildCommandGuards, isRefused, type Located } from '../request/shard-calls.ts'
-import { required } from '../request/validate.ts'
+import { checkNewId, required } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { sha256Hex } from '../tasks/input/task-extras.ts'
 import { tryClaimDiskRoom } from '../request/disk-admission.ts'
@@ -94,6 +94,7 @@ export async function planCreation(
   const given = required(v, 'schedule', request.schedule)
   const scheduleId = given.scheduleId || newId(context, given.namespace, request.requestId)
   const name = locateSchedule(context, v, { namespace: given.namespace, scheduleId }, 'schedule.')
+  checkNewId(v, 'schedule.schedule_id', scheduleId)
   v.check()
   const { key } = name
   const nowMs = context.clock.wallMs()

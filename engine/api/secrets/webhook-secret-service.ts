@@ -32,7 +32,7 @@ import {
   hashWriteCall,
   type WriteCall,
 } from '../request/resource-calls.ts'
-import { checkRequestId, checkSpan } from '../request/validate.ts'
+import { checkNewId, checkRequestId, checkSpan } from '../request/validate.ts'
 import {
   assertNamespace,
   checkName,
@@ -80,6 +80,7 @@ export const webhookSecretMethods: Methods<'SecretService', SecretContext> = {
   async CreateWebhookSecret(context, request, call) {
     const v = new Violations()
     const name = checkName(v, 'secret', { ...request, secretId: request.secretId || defaultSecret })
+    checkNewId(v, 'secret_id', name.id)
     const requestId = checkRequestId(v, request.requestId)
     const algorithm = algorithms[request.algorithm]
     const isNamed = request.algorithm !== 'SIGNING_ALGORITHM_UNSPECIFIED'

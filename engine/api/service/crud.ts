@@ -20,7 +20,7 @@ import {
   refresh,
 } from '../request/resource-calls.ts'
 import { isStale } from '../request/shard-calls.ts'
-import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { checkNamespace, checkNewId, checkRequestId } from '../request/validate.ts'
 import { checkResourceId, required, runValidation } from './checks.ts'
 
 export interface ResourceType<M, Context = ResourceContext> {
@@ -74,6 +74,7 @@ export async function createResource<M extends object, C extends ResourceContext
   call: CallContext,
 ): Promise<{ readonly resource: M; readonly repeated: boolean }> {
   const { v, name, requestId, given } = parseWrite(type, context, request)
+  checkNewName(v, type.kind, name)
   const message = type.complete?.(given) ?? given
   type.check(v, message)
   v.check()
@@ -148,6 +149,7 @@ export async function updateResource<M extends { etag: string }, C extends Resou
     const { record, message: shown } = type.find(context, name) ?? {}
     if (record === undefined) assertNamespace(context, name.namespace)
     if (shown === undefined && !request.allowMissing) throw notFound(kind, name.key)
+    if (shown === undefined) checkNewName(v, kind, name)
     checkEtag(changes.etag, record?.version ?? 0, `${kind} ${name.key}`)
     const stored = (record && type.decrypt?.(context, record)) ?? shown
     const current = stored ?? (wholeMessage(message) as M)
@@ -213,6 +215,13 @@ export function checkName(v: Violations, kind: string, named: object, path = '')
   if (kind === 'namespace') return { namespace, id: namespace, key: namespace }
   checkResourceId(v, `${path}${kind}_id`, id)
   return resourceName(namespace, id)
+}
+
+function checkNewName(v: Violations, kind: string, { id }: ResourceName): void {
+  checkNewId(v, `${kind}.${kind}_id`, id)
+  if (kind === 'namespace' && id === '-') {
+    v.add('namespace.namespace', 'cannot be "-", which stands for all namespaces; add a letter')
+  }
 }
 
 export function resourceName(namespace: string, id: string): ResourceName {

@@ -8,7 +8,12 @@ import type { WireTask } from '#engine/kernel/wire-types'
 import type { Command, DedupeConflict, Reservation } from '#machine'
 import { apiLimits, findTaskIdProblem } from '#proto'
 import { computeRequestHash, locate, type Located } from '#engine/api/request/shard-calls'
-import { checkNamespace, checkPayload, type InputContext } from '#engine/api/request/validate'
+import {
+  checkNamespace,
+  checkNewId,
+  checkPayload,
+  type InputContext,
+} from '#engine/api/request/validate'
 import type { Warning } from '#engine/api/request/warnings'
 import { connectionsOf } from './message-input.ts'
 import { readJobForm } from './record-forms.ts'
@@ -107,6 +112,7 @@ const noBytes = new Uint8Array(0)
 const formerIdPattern = /^(?:[od]-[0-9a-f]{26}@[0-9a-f]{32}|[\w.:~-]{1,200}@rerun-[0-9a-f]{16})$/
 
 function checkChosenId(v: Violations, path: string, { taskId }: WireTask): void {
+  checkNewId(v, `${path}task_id`, taskId)
   const problem = taskId ? findTaskIdProblem(taskId) : undefined
   if (problem !== undefined) v.add(`${path}task_id`, problem)
 }
