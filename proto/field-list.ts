@@ -14,7 +14,6 @@ export {
 export type { FieldRow, Section, Syntax } from './field-row.ts'
 export type { Message } from './message-json.ts'
 export { findOperationWords } from './operation-words.ts'
-export { findStartOfDay } from './read/wall-time.ts'
 export {
   countShownAttempts,
   formatStateWords,

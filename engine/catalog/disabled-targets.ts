@@ -62,7 +62,7 @@ export class DisabledTargets {
     const since = new Date(Number(found.disableTime?.seconds ?? 0) * 1_000).toISOString()
     const by = found.taskId === '' ? 'by hand' : `by the answer to task ${found.taskId}`
     const why = found.reason === '' ? '' : `: ${found.reason}`
-    return `its target is disabled since ${since}, ${by}${why}; enable it by EnableTarget`
+    return `its target is disabled since ${since}, ${by}${why}; enable it with "schedctl target enable"`
   }
 
   /** Disables a target in the background, because its response demanded that. */

@@ -103,8 +103,8 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
     mayImport: [
       'proto/gen/types.ts',
       'proto/field-list.ts',
-      'proto/read/index.ts',
       'proto/read/text.ts',
+      'proto/read/time.ts',
       'cli/input/job-input.ts',
       'cli/resource-files/resource-documents.ts',
     ],

@@ -4,7 +4,7 @@ import type { MessageOutputs } from '#proto/messages'
 import { fetchSignedIn } from './browser-session.ts'
 import type { Message } from '../messages.ts'
 import { warn } from '../elements/notices.ts'
-import { plainMessage } from './plain-message.ts'
+import { formatFieldPath, plainMessage } from './plain-message.ts'
 import { withReadSlot } from './read-slots.ts'
 
 export interface Violation {
@@ -147,21 +147,31 @@ export async function changeAfterDryRun<Name extends keyof MessageOutputs>(
 ): Promise<Message<Name>> {
   const { requestId, ...fields } = request
   if (!checkedIds.has(requestId)) {
-    const dry: Body = await send(at, { ...withJson({ ...fields, validateOnly: true }), method })
+    const warnings = await dryRun(method, at, fields)
     checkedIds.add(requestId)
-    if (dry.warnings?.length) throw new Unconfirmed(listWarnings(dry).join('\n'))
+    if (warnings.length > 0) throw new Unconfirmed(warnings.map(formatWarning).join('\n'))
   }
   return (await call(method, at, withJson(request))) as Message<Name>
 }
 
-const listWarnings = ({ warnings = [] }: Body): string[] =>
-  warnings.map(({ field, message }) => `${field}: ${message}`)
+/** Returns the warnings that a change would get. Rejects if it would be refused. */
+export async function dryRun(
+  method: 'POST' | 'PATCH',
+  at: string,
+  request: object,
+): Promise<readonly Message<'Warning'>[]> {
+  const body: Body = await send(at, { ...withJson({ ...request, validateOnly: true }), method })
+  return body.warnings ?? []
+}
+
+export const formatWarning = ({ field, message = '' }: Message<'Warning'>): string =>
+  `${field ? `${formatFieldPath(field)}: ` : ''}${plainMessage(message)}`
 
 /** Makes a change, and lets the pages know of it. */
 async function call(method: string, at: string, init: RequestInit): Promise<object> {
   const body: Body = await send(at, { ...init, method })
   apiEvents.dispatchEvent(new Event('changed'))
-  warn(listWarnings(body))
+  warn((body.warnings ?? []).map(formatWarning))
   return body
 }
 

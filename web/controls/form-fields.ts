@@ -2,6 +2,8 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { ApiError, failureText } from '../api/api.ts'
+import { formatFieldPath } from '../api/plain-message.ts'
+import { CalendarInput } from './calendar-input.ts'
 import { FieldError } from './field-error.ts'
 
 export { FieldError }
@@ -15,6 +17,10 @@ export interface Field {
   readonly hint?: string
   /** A sentence below the field. */
   readonly help?: ComponentChildren
+  /** Says below the field what its text means, such as the time that "tomorrow 09:00" is. */
+  readonly describe?: (text: string, values: Values) => string
+  /** Renders controls above the field that write its text. They keep no state of their own. */
+  readonly picker?: (text: string, set: (text: string) => void) => ComponentChildren
   /** Parts of request paths, such as `webhook.url`, whose errors are shown at this field. */
   readonly api?: string | readonly string[]
   /** A checkbox has the value `true` or is empty. A file is an iCalendar file, and has its text. */
@@ -71,15 +77,6 @@ function findFieldByPath(path: string, fields: readonly Field[]): Field | undefi
   return matches.toSorted((a, b) => b.length - a.length)[0]?.field
 }
 
-/**
- * Formats a path for display: `task.retry_policy.max_attempts` becomes "Retry policy, max
- * attempts".
- */
-function formatFieldPath(path: string): string {
-  const words = path.split('.').slice(-2).join(', ').replaceAll('_', ' ')
-  return words.charAt(0).toUpperCase() + words.slice(1)
-}
-
 export interface FieldState {
   /** Makes element ids unique. */
   readonly formId: string
@@ -92,7 +89,7 @@ export interface FieldState {
 
 /**
  * Renders the fields that have no section, followed by the sections. A section starts collapsed
- * unless it contains a restored draft value.
+ * unless it contains a restored draft value, and its title names the fields that are filled in.
  */
 export function renderFields(fields: readonly Field[], state: FieldState): ComponentChildren {
   const sections = Map.groupBy(fields, ({ section = '' }) => section)
@@ -106,7 +103,9 @@ export function renderFields(fields: readonly Field[], state: FieldState): Compo
     .filter(([title]) => title !== '')
     .map(([title, some]) => {
       const look = { class: 'section', open: some.some(({ name }) => name in state.restored) }
-      return h('details', { key: title, ...look }, h('summary', null, title), grid(some))
+      const filled = some.filter(({ name }) => state.values[name]).map(({ label }) => label)
+      const summary = h('summary', { 'data-filled': filled.join(', ') }, title)
+      return h('details', { key: title, ...look }, summary, grid(some))
     })
   return [grid(sections.get('')), folded]
 }
@@ -115,9 +114,12 @@ function renderField(field: Field, state: FieldState): ComponentChildren {
   const { name, label, help, type, isHalf = false, suggestions } = field
   const id = `${state.formId}-${name}`
   const error = state.errors[name]
+  const text = state.values[name] ?? ''
+  const meaning = field.describe?.(text, state.values)
   return h(
     'div',
     { key: name, class: `field ${isHalf ? 'half' : ''} ${type ?? ''}` },
+    field.picker?.(text, (picked) => state.set(name, picked)),
     h('label', { for: id }, label),
     renderControl(field, id, state),
     suggestions &&
@@ -130,6 +132,7 @@ function renderField(field: Field, state: FieldState): ComponentChildren {
       'div',
       { id: `${id}-about`, class: 'about' },
       error && h('p', { class: 'error', role: 'alert' }, error),
+      meaning && h('p', { class: 'note' }, meaning),
       help && h('p', { class: 'note' }, help),
     ),
   )
@@ -154,18 +157,17 @@ function renderControl(
     const onChange = (): void => set(name, value === '' ? 'true' : '')
     return h('input', { ...common, type, checked: value !== '', disabled: isFixed, onChange })
   }
-  if (type === 'file') {
-    const onChange = ({ currentTarget }: Event): void => {
-      void readChosenCalendar(currentTarget as HTMLInputElement).then((text) => set(name, text))
-    }
-    return h('input', { ...common, type, onChange })
-  }
+  if (type === 'file')
+    return h(CalendarInput, { ...common, text: value, set: (text) => set(name, text) })
   if (choices !== undefined) {
     const options = choices.map((choice) => {
       const [own, text] = typeof choice === 'string' ? [choice, choice] : choice
       return h('option', { key: own, value: own }, text)
     })
-    return h('select', { ...common, value, onInput, disabled: isFixed }, options)
+    // A draft may hold a choice that is no longer offered. It would be sent, so it must be seen.
+    const isOffered = value === '' || options.some(({ key }) => key === value)
+    const kept = isOffered || h('option', { value }, value)
+    return h('select', { ...common, value, onInput, disabled: isFixed }, options, kept)
   }
   const text = {
     ...common,
@@ -179,23 +181,4 @@ function renderControl(
   if (type === 'password') return h('input', { ...text, type, autoComplete: 'new-password' })
   const list = field.suggestions === undefined ? undefined : `${id}-list`
   return h('input', { ...text, type: 'text', autoComplete: 'off', list })
-}
-
-/**
- * The input is invalid while its file is being read, and stays so if that fails. The browser then
- * says why, and does not submit the form without the file.
- */
-async function readChosenCalendar(input: HTMLInputElement): Promise<string> {
-  const [file] = input.files ?? []
-  input.setCustomValidity(file === undefined ? '' : `${file.name} is still being read`)
-  if (file === undefined) return ''
-  try {
-    const text = await (await import('./calendar-file.ts')).readCalendarFile(file)
-    input.setCustomValidity('')
-    return text
-  } catch (error) {
-    input.setCustomValidity((error as Error).message)
-    input.reportValidity()
-    return ''
-  }
 }

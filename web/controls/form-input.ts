@@ -1,34 +1,9 @@
 // Parses the text of form fields, and formats values as field text or as schedctl options.
 
 import { FieldError } from './field-error.ts'
-import { type CommandOptions, quoteForShell, schedctl } from '../text/schedctl.ts'
-import { parseInstant } from '../text/zone.ts'
+import { quoteForShell, schedctl } from '../text/schedctl.ts'
 
 type Pairs = Readonly<Record<string, string | undefined>>
-
-export const dueHint = '10s, 5m, 2h, or 2027-01-31 15:00'
-
-/**
- * Parses a due time, which is either a delay or a time in the display time zone. A delay is passed
- * on for the server to parse. Empty text means now.
- */
-export function parseDueTime(text = ''): {
-  readonly delay?: string
-  readonly scheduleTime?: string
-} {
-  const written = text.trim()
-  if (written === '') return {}
-  if (/^(?:\d+(?:\.\d+)? *[a-z]+ *)+$/i.test(written)) return { delay: written }
-  const scheduleTime = parseInstant(written)
-  if (scheduleTime !== undefined) return { scheduleTime }
-  const message = `"${written}" is neither a duration nor a time. Write ${dueHint}.`
-  throw new FieldError('at', message)
-}
-
-export function dueOptions(text = ''): CommandOptions {
-  const { delay, scheduleTime } = parseDueTime(text)
-  return { in: delay, at: scheduleTime }
-}
 
 /** Parses one pair per line: `name=value`, or `Name: value` if the separator is a colon. */
 export function parsePairLines(field: string, text = '', separator = '='): Record<string, string> {

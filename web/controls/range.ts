@@ -3,10 +3,11 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { FieldError, Form, type Values } from './form.ts'
+import { FieldError, Form } from './form.ts'
 import { changeFilter } from './paged.ts'
+import { parseTimeField, timeField } from './time-field.ts'
 import type { Route } from '../browser/route.ts'
-import { clockTime, formatDay, editableTime, parseInstant, zoneName } from '../text/zone.ts'
+import { clockTime, formatDay, editableTime, parseInstant } from '../text/zone.ts'
 
 /** ISO times, or '' for an open end. */
 export interface Bounds {
@@ -93,26 +94,24 @@ export function RangePicker(props: {
 function customForm(range: Range, show: (name: string) => void, close: () => void) {
   const { since, now, until: end } = range.bounds()
   const until = now ?? end
-  const read = (values: Values, name: string): string => {
-    const text = values[name]?.trim() ?? ''
-    const time = text === '' ? '' : parseInstant(text)
-    if (time === undefined) throw new FieldError(name, 'Write a time such as 2027-01-31 15:00.')
-    return time
-  }
+  const look = { ...timeField, isHalf: true }
+  const fields = [
+    { ...look, name: 'since', label: 'From', hint: '2h ago', isRequired: true },
+    { ...look, name: 'until', label: 'Until', hint: 'no end' },
+  ]
   return h(Form, {
     title: 'Time range',
     button: 'Show',
-    intro: `Times are in ${zoneName()}.`,
-    fields: [
-      { name: 'since', label: 'From', hint: '2027-01-31 15:00', isHalf: true, isRequired: true },
-      { name: 'until', label: 'Until', hint: 'no end', isHalf: true },
-    ],
+    fields,
     initial: { since: since && editableTime(since), until: until && editableTime(until) },
     close,
     // There is no equivalent command, because the form changes only what the page shows.
     command: () => '',
     send: async (values) => {
-      const [from, to] = [read(values, 'since'), read(values, 'until')]
+      const [from = '', to = ''] = fields.map((field) => {
+        const text = values[field.name]?.trim()
+        return text ? parseTimeField(text, field) : ''
+      })
       if (to !== '' && to <= from) throw new FieldError('until', 'The end must be after the start.')
       show(`${from}..${to}`)
       return ''

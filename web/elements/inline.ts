@@ -61,7 +61,7 @@ export function pauseText(pause: Message<'PauseInfo'> | undefined): ComponentChi
     ' (',
     pausedBy === '' ? '' : `${pausedBy}, `,
     relativeTime(pauseTime),
-    until === undefined ? '' : [', until ', relativeTime(until)],
+    until === undefined ? '' : [', ends ', relativeTime(until)],
     ')',
   ]
 }

@@ -12,6 +12,7 @@ import {
   signOut,
 } from '../api/browser-session.ts'
 import { commandLine, loading } from '../controls/controls.ts'
+import { forgetKeptInput } from '../browser/kept-input.ts'
 import { forgetDrafts } from '../controls/form.ts'
 import { lastNamespace } from '../api/last-namespace.ts'
 import { clearCache, useEvent } from '../api/live.ts'
@@ -78,7 +79,7 @@ function useSessionState() {
   const isIn = state.type === 'in'
   useEffect(() => {
     // Discard cached data and drafts, because the next user may have different roles.
-    if (!isIn) for (const forget of [clearCache, forgetDrafts]) forget()
+    if (!isIn) for (const forget of [clearCache, forgetDrafts, forgetKeptInput]) forget()
   }, [isIn])
   useEffect(() => {
     if (state.type === 'unknown' || state.type === 'out') return

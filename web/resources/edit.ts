@@ -9,7 +9,7 @@ import { buildActionKey, runAction } from '../api/actions.ts'
 import { ApiError } from '../api/api.ts'
 import { callout } from '../controls/controls.ts'
 import { assignErrorsToFields } from '../controls/form-fields.ts'
-import { Form, type Values } from '../controls/form.ts'
+import { type Field, Form, type Values } from '../controls/form.ts'
 import type { Change, Editable } from './kind.ts'
 import { findChangedSettings, type Setting } from './setting.ts'
 
@@ -25,10 +25,34 @@ export function EditButton<R>(
   ]
 }
 
+/**
+ * A button that asks for a name, and then edits what is stored under it. A single form with empty
+ * fields would erase the stored values unseen, if its call replaces them all.
+ */
+export function EditByNameButton<R>(props: {
+  readonly label: string
+  readonly field: Field
+  readonly find: (name: string) => Promise<Editable<R>>
+}): ComponentChildren {
+  const { label, field, find } = props
+  const [isAsking, setAsking] = useState(false)
+  const [found, setFound] = useState<Editable<R>>()
+  const send = async (values: Values): Promise<string> => {
+    setFound(await find(values[field.name] ?? ''))
+    return ''
+  }
+  const asking = { title: label, button: 'Next', fields: [field], send, command: () => '' }
+  return [
+    h('button', { type: 'button', onClick: () => setAsking(true) }, label),
+    isAsking && h(Form, { ...asking, close: () => setAsking(false) }),
+    !isAsking && found && h(EditForm<R>, { of: found, close: () => setFound(undefined) }),
+  ]
+}
+
 function EditForm<R>(props: { readonly of: Editable<R>; readonly close: () => void }) {
   const { of, close } = props
   const { base, conflict, round, changeOf, save } = useEdit(of)
-  const intro = conflict && h('div', { role: 'alert' }, callout('warn', conflict))
+  const intro = conflict ? h('div', { role: 'alert' }, callout('warn', conflict)) : of.intro
   return h(Form, {
     // After a conflict, the new key remounts the form. It then starts from the new state, and
     // restores the user's input from its draft.

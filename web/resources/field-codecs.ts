@@ -4,21 +4,24 @@
 
 import {
   fieldAt,
-  findStartOfDay,
   formatDestinationText,
   type ListedField,
   parseDestinationText,
 } from '#proto/fields'
+import { readDate } from '#proto/time'
 import { FieldError } from '../controls/field-error.ts'
 import type { Field } from '../controls/form-fields.ts'
 import { toBase64 } from '../text/format.ts'
 import type { Message } from '../messages.ts'
 import { pairLines, parsePairLines, payloadText } from '../controls/form-input.ts'
-import { editableTime, parseInstant } from '../text/zone.ts'
-import { type Codec, codecs, durationText, fromFile } from './setting.ts'
+import { parseTimeField } from '../controls/time-field.ts'
+import { editableTime } from '../text/zone.ts'
+import { type Codec, codecs, durationText, fromFile, trimPasted } from './setting.ts'
 
 export function chooseCodec(field: ListedField): Codec {
   const { type, isList, empty, file, helpOfNo } = field
+  // A URL is read from a file because it is secret, but spaces around it are no part of it.
+  if (file === 'url.txt') return { ...fromFile(file), read: trimPasted }
   if (file !== undefined) return fromFile(file)
   if (helpOfNo !== undefined) return codecs.flag
   if (field.isLimit) return codecs.limit
@@ -85,36 +88,12 @@ function enumCodec(field: ListedField): Codec {
   }
 }
 
-export function parseTimeField(
-  text: string,
-  { name, label }: Pick<Field, 'name' | 'label'>,
-): string {
-  const time = parseInstant(text)
-  if (time !== undefined) return time
-  throw new FieldError(name, `${label}: "${text}" is not a time such as 2027-01-31 15:00.`)
-}
-
-const isDate = (text: string): boolean => /^\d{4}-\d\d-\d\d$/.test(text)
-
-/** Like {@link parseTimeField}, but a date means the start of that day in a schedule's zone. */
-export function parseScheduleTime(
-  text: string,
-  field: Pick<Field, 'name' | 'label'>,
-  timeZone = 'UTC',
-): string {
-  const time = parseTimeField(text, field)
-  const date = text.trim()
-  return isDate(date) ? new Date(findStartOfDay(Date.parse(date), timeZone)).toJSON() : time
-}
-
 /** A date is sent as it is, so that the server takes its whole day in the schedule's zone. */
-function parseTimeOrDate(text: string, field: Field): string {
-  const time = parseTimeField(text, field)
-  return isDate(text) ? text : time
-}
+const parseTimeOrDate = (text: string, field: Field): string =>
+  readDate(text) ?? parseTimeField(text, field)
 
 export const timeOrDate: Codec = {
-  show: (value: string) => (isDate(value) ? value : editableTime(value)),
+  show: (value: string) => readDate(value) ?? editableTime(value),
   read: parseTimeOrDate,
   words: parseTimeOrDate,
 }

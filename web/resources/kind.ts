@@ -28,6 +28,8 @@ export interface Kind<R extends Resource> extends ResourceNames {
   readonly lacksDryRun?: boolean
   /** Returns the values of the settings that exist only in the form and are not sent to the API. */
   readonly virtualValues?: (resource: R) => Values
+  /** Throws a `FieldError` for a value that the API would store, but that could not work. */
+  readonly check?: (changes: R, namespace: string) => Promise<void>
   /** Builds the schedctl options, for a kind whose options do not map one to one to its fields. */
   readonly options?: typeof buildSettingOptions
 }
@@ -36,6 +38,7 @@ export interface Kind<R extends Resource> extends ResourceNames {
 export interface Editable<R> {
   /** The name to use in messages, such as `queue mail`. */
   readonly name: string
+  readonly intro?: string
   readonly settings: readonly Setting[]
   readonly resource: R
   readonly valuesOf: (resource: R) => Values
@@ -88,6 +91,7 @@ export function buildCreateHandlers<R extends Resource>(kind: Kind<R>, namespace
     async send(values: Values, requestId: string): Promise<string> {
       const id = (values['id'] ?? '').trim()
       const resource = { ...buildMessage(given(values), values), ...named(id) }
+      await kind.check?.(resource, namespace)
       await changeAfterDryRun('POST', collectionPath(kind, namespace), {
         [kind.field]: resource,
         requestId,
@@ -106,6 +110,14 @@ export function buildCreateHandlers<R extends Resource>(kind: Kind<R>, namespace
   }
 }
 
+/** Returns the changed settings, and those whose values the server would erase along with them. */
+function listSentSettings<R>(all: readonly Setting[], { changed, values }: Change<R>): Setting[] {
+  const paths = changed.flatMap((one) => one.paths ?? [])
+  return all.filter(
+    (one) => changed.includes(one) || (paths.includes(one.name) && values[one.name]),
+  )
+}
+
 export function makeEditable<R extends Resource>(kind: Kind<R>, resource: R): Editable<R> {
   const at = pathOf(kind, resource)
   return {
@@ -114,17 +126,21 @@ export function makeEditable<R extends Resource>(kind: Kind<R>, resource: R): Ed
     resource,
     valuesOf: (one) => ({ ...toFormValues(kind.settings, one), ...kind.virtualValues?.(one) }),
     reread: async () => ((await get(at)) as Record<string, unknown>)[kind.field] as R,
-    save({ base, values, changed }, requestId) {
+    async save(change, requestId) {
+      const { base, values } = change
+      const changed = listSentSettings(kind.settings, change)
       // The mask names only the changed fields, so fields that this form does not know are
       // preserved.
       const updateMask = changed.map(({ name }) => name).join(',')
       const changes = { ...buildMessage(changed, values), etag: base.etag }
       const request = { [kind.field]: changes, updateMask, requestId }
-      return kind.lacksDryRun ? patch(at, request) : changeAfterDryRun('PATCH', at, request)
+      await kind.check?.(changes as R, resource.namespace ?? '')
+      await (kind.lacksDryRun ? patch(at, request) : changeAfterDryRun('PATCH', at, request))
     },
-    command({ base, values, changed }) {
+    command(change) {
+      const { base, values } = change
       const options = (kind.options ?? buildSettingOptions)(
-        changed,
+        listSentSettings(kind.settings, change),
         values,
         toFormValues(kind.settings, base),
       )

@@ -18,7 +18,8 @@ export interface Setting extends Field {
    */
   readonly isVirtual?: boolean
   /**
-   * The update mask paths to send when this setting of a schedule changes. The default is `name`.
+   * The update mask paths to send when this setting changes. The default is `name`. Where the server
+   * replaces other settings along with this one, listing them sends their values again.
    */
   readonly paths?: readonly string[]
 }
@@ -52,6 +53,10 @@ const splitItems = (text: string): string[] => text.split(/[\s,]+/).filter(Boole
  * Sets an option to ''. The string is wrapped in a list, because `schedctl()` omits empty values.
  */
 const toEmpty = (option: string): CommandOptions => ({ [option]: [''] })
+
+/** Trims spaces, and the invisible characters that come along when text is copied from a chat. */
+export const trimPasted = (text: string): string =>
+  text.replace(/^[\s\p{Cf}]+|(?<![\s\p{Cf}])[\s\p{Cf}]+$/gu, '')
 
 const text: Codec = { show: asGiven, read: asGiven, unset: toEmpty }
 
@@ -114,7 +119,7 @@ export function toFormValues(settings: readonly Setting[], resource: object): Va
 
 function readFieldText({ name, codec }: Setting, values: Values): string {
   const typed = values[name] ?? ''
-  return codec?.isExact === true ? typed : typed.trim()
+  return codec?.isExact === true ? typed : trimPasted(typed)
 }
 
 /** Returns the visible settings whose values differ between `before` and `after`. */

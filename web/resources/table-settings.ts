@@ -1,7 +1,6 @@
 // Generates form settings from the field table in proto/fields.ts, which declares the fields of
 // every resource. A field's type determines its control and its codec.
 
-import { h } from 'preact'
 import {
   type DefinedMessage,
   findChoosablePart,
@@ -10,9 +9,11 @@ import {
   offeredFields,
   type Section,
 } from '#proto/fields'
+import { readDate } from '#proto/time'
 import type { Values } from '../controls/form-fields.ts'
+import { describeTime, timeField } from '../controls/time-field.ts'
 import { zoneName } from '../text/zone.ts'
-import { listEnumChoices, chooseCodec } from './field-codecs.ts'
+import { listEnumChoices, chooseCodec, splitLines } from './field-codecs.ts'
 import { type Setting, toFormValues } from './setting.ts'
 import { syntaxes } from './syntaxes.ts'
 
@@ -79,13 +80,23 @@ function showIfChosen(field: OfferedField, { isChosen }: Layout): Partial<Settin
   return { isFor: (values) => isChosen?.(part, values) ?? values['kind'] === part }
 }
 
-/**
- * Tells the user that times are entered in the display time zone, which may differ from a
- * schedule's own zone.
- */
-const InZone = (): string => `In ${zoneName()}.`
-const InZoneOrDay = (): string =>
-  `${InZone()} A date alone is that whole day in the schedule's zone.`
+/** A date alone is in the schedule's own zone, which may differ from the display zone. */
+function describeTimesOrDates(text: string, values: Values): string {
+  const zone = zoneName(values['spec.timeZone']?.trim() || 'UTC')
+  const describe = (line: string): string => {
+    const date = readDate(line)
+    return date === undefined ? describeTime(line) : `The whole of ${date}, ${zone}.`
+  }
+  if (text.trim() === '') return `In ${zoneName()}. A date alone is that whole day in ${zone}.`
+  return splitLines(text).map(describe).join('\n')
+}
+
+const describeTimes = (text: string): string =>
+  text.trim() === ''
+    ? describeTime('')
+    : splitLines(text)
+        .map((line) => describeTime(line))
+        .join('\n')
 
 function buildSetting(field: OfferedField): Setting {
   const { path: name, label = '', hint = '', option, type, isList, sets } = field
@@ -93,13 +104,13 @@ function buildSetting(field: OfferedField): Setting {
   const isHalf = field.empty !== 'always' && help === undefined
   const setting = { name, label, hint, help, option, codec: chooseCodec(field), isHalf, isRequired }
   if (syntax !== undefined) {
-    const look = type === 'Timestamp' && { hint: '2027-01-31 15:00', help: h(InZoneOrDay, {}) }
+    const look = type === 'Timestamp' && { ...timeField, describe: describeTimesOrDates }
     return { ...setting, ...syntaxes[syntax], ...look }
   }
   if (type === 'bool' || sets !== undefined) return { ...setting, type: 'checkbox' }
   if (type === 'enum' && !isList) return { ...setting, choices: listEnumChoices(field) }
   const isLong = type === 'bytes' || type === 'map' || (isList === true && type !== 'Duration')
-  const look = type === 'Timestamp' && { hint: '2027-01-31 15:00', help: h(InZone, {}) }
+  const look = type === 'Timestamp' && { ...timeField, describe: describeTimes }
   return { ...setting, isLong, ...look }
 }
 

@@ -2,7 +2,6 @@
 
 import { onDemand } from './on-demand.ts'
 import type { PageEntry } from './page-entry.ts'
-import { SchedulePage } from '../pages/schedules/schedule.ts'
 import { Schedules } from '../pages/schedules/schedules.ts'
 
 export const pages: readonly PageEntry[] = [
@@ -13,7 +12,7 @@ export const pages: readonly PageEntry[] = [
     group: 'work',
     order: 20,
     list: Schedules,
-    one: SchedulePage,
+    one: onDemand(async () => (await import('../pages/schedules/schedule.ts')).SchedulePage),
   },
   {
     page: 'forecast',

@@ -87,6 +87,18 @@ test('errors name no method and no character class', () => {
   )
 })
 
+test("messages name no field of the API, and keep the user's own names", () => {
+  const wordings = {
+    'spec.cron[0]: skips February': 'Cron: skips February',
+    'schedule.jitter: shorten it, or use ALLOW_ALL': 'Jitter: shorten it, or use allow all',
+    '12 tasks match, more than max_affected': '12 tasks match, more than max affected',
+  }
+  for (const [message, plain] of Object.entries(wordings))
+    assert.equal(plainMessage(message), plain)
+  const own = ['no queue send_mail', 'example.com: refused', '"max_age" is no label', 'a?task_id=1']
+  for (const message of own) assert.equal(plainMessage(message), message)
+})
+
 test('a move shows its bytes and the time left', () => {
   const transfer = { doneBytes: '2048', totalBytes: '4096', timeLeft: '30s', installing: true }
   assert.match(progressText({ transfer }), /^0 done, 2.*B of about 4.*B installed, 30 ?s left$/)

@@ -14,9 +14,15 @@ test('a time is read in the display zone, unless it has an offset', () => {
   assert.equal(parseInstant('2027-01-31T15:00+05:30'), '2027-01-31T09:30:00.000Z')
   showUtc(true)
   assert.equal(parseInstant('2027-01-31 5:00'), '2027-01-31T05:00:00.000Z')
-  for (const text of ['2027-02-30', '2027-13-01', '2027-01-31 25:00', 'tomorrow', '5', '']) {
+  for (const text of ['2027-02-30', '2027-13-01', '2027-01-31 25:00', 'tomorrow', '5', '1h', '']) {
     assert.equal(parseInstant(text), undefined, text)
   }
+})
+
+test('a time in the hour that comes twice is read back as the same time', () => {
+  showUtc(false)
+  for (const time of ['2027-10-31T00:30:00.000Z', '2027-10-31T01:30:00.000Z'])
+    assert.equal(parseInstant(editableTime(time)), time)
 })
 
 test('what a field shows is read back as the same time, and no text throws', async () => {

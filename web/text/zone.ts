@@ -1,6 +1,8 @@
 // Formats and parses times in the display time zone, which all pages use. The user sets it to
 // either the browser's zone or UTC.
 
+import { type Moment, readMoment } from '#proto/time'
+
 /** An ISO time, or milliseconds since 1970. */
 type Time = string | number
 
@@ -46,26 +48,30 @@ export function dateTime(time: Time): string {
   return format(time, { dateStyle: 'medium', timeStyle: 'medium' })
 }
 
-/**
- * Formats a time for an input field, like `2027-01-31 14:05:00`, so that `parseInstant` can parse
- * it.
- */
-export function editableTime(time: Time): string {
+/** Formats a date like `2027-01-31`. */
+export function isoDate(time: Time): string {
   const date = format(time, { year: 'numeric', month: '2-digit', day: '2-digit' })
-  return `${date.split('/').toReversed().join('-')} ${clockTime(time, { hasSeconds: true })}`
+  return date.split('/').toReversed().join('-')
 }
 
-const timePattern =
-  /^(\d{4}-\d\d-\d\d)(?:[T ]+(\d?\d:\d\d)(:\d\d(?:\.\d+)?)?)? *(Z|[+-]\d\d:?\d\d)?$/i
-
 /**
- * Parses text such as `2027-01-31 15:00` into an ISO time. The text is in the display zone unless
- * it has an offset. Returns undefined if the text is invalid or the day does not exist.
+ * Formats a time for an input field, like `2027-01-31 14:05:00`. In the hour that comes twice when
+ * the clocks are put back, that could not be read again, so such a time is written in UTC.
  */
+export function editableTime(time: Time): string {
+  const text = `${isoDate(time)} ${clockTime(time, { hasSeconds: true })}`
+  return readTypedTime(text).ok ? text : new Date(time).toISOString()
+}
+
+/** Reads a time as `schedctl --at` does. Without a zone of its own, it is in the display zone. */
+export const readTypedTime = (text: string, timeZone = zone): ReturnType<typeof readMoment> =>
+  readMoment(text, { timeZone, nowMs: Date.now() })
+
+export const toInstant = (moment: Moment): string =>
+  new Date('atMs' in moment ? moment.atMs : Date.now() + moment.delayMs).toISOString()
+
+/** Parses a fixed time, as a URL holds it, to an ISO time. Returns undefined for any other text. */
 export function parseInstant(text: string): string | undefined {
-  const [, date, minutes = '00:00', seconds = ':00', offset] = timePattern.exec(text.trim()) ?? []
-  // Reject dates such as 30 February, which browsers would roll over into March.
-  if (date === undefined || new Date(date).toJSON()?.slice(0, 10) !== date) return undefined
-  const suffix = offset?.toUpperCase() ?? (zone === 'UTC' ? 'Z' : '')
-  return new Date(`${date}T${minutes.padStart(5, '0')}${seconds}${suffix}`).toJSON() ?? undefined
+  const read = readMoment(text, { timeZone: zone })
+  return read.ok && 'atMs' in read.value ? toInstant(read.value) : undefined
 }

@@ -38,11 +38,16 @@ export async function readSourceStamp(): Promise<number> {
   return Math.max(...stats.map(({ mtimeMs }) => mtimeMs))
 }
 
-/** The field table also holds the help texts of schedctl, which a browser need not download. */
+/**
+ * The field table also holds the help texts of schedctl, and the reasons why a field has no option or
+ * no control. A browser only needs to know that there is such a reason.
+ */
 function omitCommandHelp(build: PluginBuild): void {
-  const rows = JSON.stringify(fieldRows, (key, value: unknown) =>
-    key === 'help' && typeof value === 'string' ? undefined : value,
-  )
+  const rows = JSON.stringify(fieldRows, (key, value: unknown) => {
+    if (typeof value !== 'string') return value
+    if (key === 'help' || key === 'addedBy') return undefined
+    return ['helpOfNo', 'byHand', 'notOffered', 'noForm'].includes(key) ? '' : value
+  })
   const contents = `export const fieldRows = ${rows}`
   build.onLoad({ filter: /proto[\\/]fields\.ts$/ }, () => ({ contents }))
 }

@@ -47,11 +47,15 @@ test('the scripts that load on demand exist, and have names that change with the
   assert.deepEqual(shapes.filter((name) => name !== 'chunk-HASH.js').toSorted(), [
     'alerts-HASH.js',
     'calendar-file-HASH.js',
+    'edit-schedule-HASH.js',
     'forecast-HASH.js',
     'history-HASH.js',
     'input-check-HASH.js',
     'main.js',
+    'new-schedule-HASH.js',
+    'new-task-HASH.js',
     'resource-file-HASH.js',
+    'schedule-HASH.js',
     'settings-HASH.js',
   ])
 })

@@ -41,7 +41,7 @@ export async function assertParsed(commands: readonly string[]): Promise<void> {
 const fieldTools = `
   const form = document.querySelector('dialog form')
   const fields = [...form.querySelectorAll('input, textarea, select')].filter(
-    (one) => !one.readOnly && !one.disabled && one.type !== 'file',
+    (one) => one.name !== '' && !one.readOnly && !one.disabled && one.type !== 'file',
   )
   const isRequired = (field) => field.getAttribute('aria-required') === 'true'
   const drawn = () => new Promise((done) => setTimeout(done))
@@ -102,7 +102,7 @@ export function clearFields(page: Page, kept: readonly string[]): Promise<void> 
 
 const web = join(import.meta.dirname, '../../../web')
 /** These files send POST requests that change nothing, or whose callers show the command. */
-const readers = ['api/api.ts', 'api/second-pause.ts', 'pages/schedules/times-preview.ts']
+const readers = ['api/api.ts', 'api/second-pause.ts', 'pages/schedules/next-times.ts']
 
 /**
  * Asserts that every source file that changes something also shows a command. The types `Form` and

@@ -217,6 +217,7 @@ async function newTask(scene: FailuresFixture): Promise<void> {
   const { page, client, receiver, dialog } = scene
   await navigate(page, 'Tasks')
   await press(page, 'New task')
+  await dialog.waitFor()
   for (const section of await dialog.locator('summary').all()) await section.click()
   const typed = {
     URL: `${receiver.url}report`,
@@ -340,7 +341,7 @@ async function typed({ page, receiver, dialog }: FailuresFixture): Promise<void>
     await dialog.getByLabel('Payload').fill(payload)
     await dialog.getByLabel('When').fill('some day')
     await press(dialog, 'Create')
-    await dialog.getByText('"some day" is neither a duration').waitFor()
+    await dialog.getByText('"some day" is not a time').waitFor()
     await dialog.getByLabel('When').fill('')
     await press(dialog, 'Create')
     await page.getByRole('group', { name: 'Response body' }).getByText(`you sent ${type}`).waitFor()

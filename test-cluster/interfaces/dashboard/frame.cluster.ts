@@ -185,7 +185,7 @@ async function audit(shown: DashboardFixture): Promise<void> {
   await form.getByLabel('From').fill('2020-02-30')
   await form.getByLabel('Until').fill('2020-03-02')
   await page.keyboard.press('Enter')
-  await form.getByText('Write a time such as').waitFor()
+  await form.getByText('does not exist').waitFor()
   await form.getByLabel('From').fill('2020-02-28 9:00')
   await page.keyboard.press('Enter')
   await page.getByText('No matching entries').waitFor()

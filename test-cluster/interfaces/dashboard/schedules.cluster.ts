@@ -8,7 +8,8 @@ import test from 'node:test'
 import type { Page } from 'playwright-core'
 import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { actionSteps } from './action-steps.ts'
-import { expectOutage, open } from './tab.ts'
+import { type FormScene, formSteps } from './form-steps.ts'
+import { browserSettings, closeAfterTest, expectOutage, open, openTab } from './tab.ts'
 import { press } from './forms.ts'
 import {
   assertAccessible,
@@ -16,6 +17,7 @@ import {
   type DashboardFixture,
   runShownCommand,
   runSteps,
+  saveScreenshots,
   shareDashboard,
   type SharedDashboard,
 } from './support.ts'
@@ -78,8 +80,11 @@ async function flatten(shown: DashboardFixture): Promise<void> {
   await dialogOf(page)
     .getByText(/^Run at another time: /)
     .waitFor()
-  await page.getByLabel('Run at another time').fill('')
+  await page.getByLabel('Run at another time').fill('* * * * *')
   await page.getByLabel('Spread over').fill('2h')
+  await page.getByText(/^Schedule report-\d+\. Jitter: .* skips occurrences/).waitFor()
+  await saveScreenshots(page, 'what-if-warning')
+  await page.getByLabel('Run at another time').fill('')
   // The result must not be 3, which would include the tasks of another queue.
   await dialogOf(page)
     .getByText(/^12 → [12]$/)
@@ -310,6 +315,7 @@ async function edit(shown: DashboardFixture): Promise<void> {
 
   await page.goto('/#/default/schedules/by-form')
   await press(page, 'Edit')
+  await dialogOf(page).waitFor()
   for (const section of await page.locator('details.section > summary').all()) await section.click()
   const typed = {
     When: '5 4 * * *',
@@ -349,6 +355,23 @@ test('an action is made once, and reported as it ended', async (t) => {
   if (shown === undefined) return
   expectOutage(shown.page)
   await runSteps(t, shown, actionSteps)
+})
+
+test('forms send what they show, with a mouse', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  await runSteps<FormScene>(t, { ...shown, activate: (target) => target.click() }, formSteps)
+})
+
+test('forms send what they show, by touch', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  const baseURL = `http://${shown.cluster.nodes[0]?.admin}`
+  const phone = { hasTouch: true, isMobile: true, viewport: { width: 390, height: 844 } }
+  const context = await shown.browser.newContext({ baseURL, ...browserSettings, ...phone })
+  closeAfterTest(t, context)
+  const page = await openTab(t, context)
+  await runSteps<FormScene>(t, { ...shown, page, activate: (target) => target.tap() }, formSteps)
 })
 
 test('the list of schedules', async (t) => {

@@ -235,7 +235,7 @@ async function calendars(all: Setting): Promise<void> {
   await submit(page, 'Saved calendar closed.')
   const warning = page.locator('.notice.warn', { hasText: 'has no event with "observance"' })
   await warning.getByRole('button', { name: 'Dismiss' }).click()
-  await row(page, /^closed 1 date, sat, sun .*08-01 Fête nationale/)
+  await row(page, /^closed 3 dates, 2 every year, sat, sun/)
 }
 
 async function notifications(all: Setting): Promise<void> {
@@ -311,6 +311,13 @@ async function keys(all: Setting, t: TestContext): Promise<void> {
     await submit(page, 'Saved alice@example.com.')
   }
   await row(page, /alice@example.com viewer in default, viewer in shop/)
+  for (const Role of ['admin', 'editor']) {
+    const giving = await openForm(page, 'Give a role', { Subject: 'alice@example.com', Role })
+    await giving.getByText(`After saving: viewer in shop, ${Role} in default.`).waitFor()
+    await saveScreenshots(page, 'give-role')
+    await submit(page, 'Saved alice@example.com.')
+    await row(page, new RegExp(`alice@example.com viewer in shop, ${Role} in default Edit`))
+  }
 }
 
 async function backups({ page }: Setting): Promise<void> {

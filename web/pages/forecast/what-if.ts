@@ -3,7 +3,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { ApiError, failureText, patch, path, type Query } from '#web/api/api'
+import { ApiError, dryRun, failureText, formatWarning, patch, path, type Query } from '#web/api/api'
 import { callout, commandLine, details, errorAlert, loading, meter } from '#web/controls/controls'
 import { assignErrorsToFields } from '#web/controls/form-fields'
 import { type Field, Form, type Values } from '#web/controls/form'
@@ -11,6 +11,7 @@ import { count, formatSpan } from '#web/text/format'
 import { useDebounced, useLive } from '#web/api/live'
 import { quoteForShell, schedctl } from '#web/text/schedctl'
 import { plural } from '#web/text/wording'
+import type { Message } from '#web/messages'
 import {
   buildChartColumns,
   countDue,
@@ -41,6 +42,8 @@ export interface WhatIfProps {
 const pollIntervalMs = 60_000
 const updatesAtOnceMax = 4
 const namedMax = 5
+/** The schedules have the same times, so the warnings of a few stand for all. */
+const checkedMax = 8
 /**
  * With more schedules than this, no schedctl command is shown, because it would be too long to use.
  */
@@ -95,7 +98,7 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
     send,
     initial: { jitter: suggestedJitter(props) },
     preview: (values) => [
-      h(Comparison, { ...props, values, fields, isWide }),
+      h(Comparison, { ...props, values, fields, isWide, members: members ?? [] }),
       isFolded && renderCollapsedCommand(command(values)),
     ],
     command: (values) => (isFolded ? '' : command(values)),
@@ -155,6 +158,7 @@ function suggestedJitter({ forecast, source }: WhatIfProps): string {
 interface ComparisonProps extends WhatIfProps {
   readonly values: Values
   readonly fields: readonly Field[]
+  readonly members: readonly Schedule[]
   /**
    * Whether the change also covers schedules with the same times but another time zone or jitter.
    */
@@ -183,6 +187,13 @@ function Comparison(props: ComparisonProps): ComponentChildren {
     10_000,
     async (signal) => (isChange(values) ? await getForecast(namespace, query, signal) : undefined),
   )
+  const checked = props.mayApply && isChange(values) ? props.members.slice(0, checkedMax) : []
+  const ids = checked.map(({ scheduleId }) => scheduleId)
+  const { value: warnings } = useLive(
+    JSON.stringify(['warnings', namespace, ids, values]),
+    pollIntervalMs,
+    () => listWarnings(checked, values),
+  )
   const wrong = error && Object.values(assignErrorsToFields(error, props.fields)).join('\n')
   const scope = queue === '' ? 'All queues' : `Queue ${queue}`
   const top = Math.max(computeScaleTop(before ?? {}), computeScaleTop(after ?? {}))
@@ -195,12 +206,18 @@ function Comparison(props: ComparisonProps): ComponentChildren {
     { class: 'preview', 'aria-live': 'polite' },
     before && chart(`${scope} now`, before),
     wrong && errorAlert(new ApiError('INVALID_ARGUMENT', wrong)),
-    before && after && [chart('With the change', after), renderOutcome(before, after, queue)],
+    before &&
+      after && [chart('With the change', after), renderOutcome(before, after, queue, warnings)],
     (!before || (isChange(values) && !after)) && !wrong && loading(),
   )
 }
 
-function renderOutcome(before: Forecast, after: Forecast, queue: string): ComponentChildren {
+function renderOutcome(
+  before: Forecast,
+  after: Forecast,
+  queue: string,
+  warnings: readonly string[] | undefined,
+): ComponentChildren {
   const both = (of: (forecast: Forecast) => string): string => `${of(before)} → ${of(after)}`
   const lateCount = after.latePeriods?.length ?? 0
   const where = queue === '' ? '' : ` in queue ${queue}`
@@ -217,10 +234,34 @@ function renderOutcome(before: Forecast, after: Forecast, queue: string): Compon
         both((one) => count(Math.max(0, ...buildChartColumns(one, 1).map(countDue)))),
       ],
     ]),
-    after.lowerBound === true
+    warnings?.map((warning) => callout('warn', warning)),
+    after.lowerBound === true || warnings === undefined
       ? callout('busy', 'Still counting …')
-      : callout(lateCount === 0 ? 'good' : 'warn', verdict),
+      : callout(lateCount === 0 && warnings.length === 0 ? 'good' : 'warn', verdict),
   ]
+}
+
+const schedulePath = ({ namespace = '', scheduleId = '' }: Schedule): string =>
+  path`/v1/namespaces/${namespace}/schedules/${scheduleId}`
+
+function buildUpdate(values: Values, etag?: string): object {
+  const [max, cron] = [values['jitter']?.trim() ?? '', values['cron']?.trim() ?? '']
+  const updateMask = [max && 'jitter.max', cron && 'spec.cron'].filter(Boolean).join()
+  const change = { ...(max && { jitter: { max } }), ...(cron && { spec: { cron: [cron] } }) }
+  return { schedule: { ...change, etag }, updateMask }
+}
+
+/** Returns one warning of each kind that the change would get, such as that of lost runs. */
+async function listWarnings(schedules: readonly Schedule[], values: Values): Promise<string[]> {
+  const found = new Map<string | undefined, string>()
+  for (const one of schedules) {
+    const warnings = await dryRun('PATCH', schedulePath(one), buildUpdate(values)).catch(
+      (error: unknown): Message<'Warning'>[] => [{ message: failureText(error) }],
+    )
+    for (const warning of warnings)
+      found.set(warning.code, `Schedule ${one.scheduleId}. ${formatWarning(warning)}`)
+  }
+  return [...found.values()]
 }
 
 /**
@@ -232,15 +273,11 @@ async function updateSchedules(
   values: Values,
   onProgress: (doneCount: number) => void,
 ): Promise<void> {
-  const [max, cron] = [values['jitter']?.trim() ?? '', values['cron']?.trim() ?? '']
-  const updateMask = [max && 'jitter.max', cron && 'spec.cron'].filter(Boolean).join()
-  const change = { ...(max && { jitter: { max } }), ...(cron && { spec: { cron: [cron] } }) }
   for (let done = 0; done < schedules.length; done += updatesAtOnceMax) {
     onProgress(done)
-    const updates = schedules.slice(done, done + updatesAtOnceMax).map((one) => {
-      const at = path`/v1/namespaces/${one.namespace ?? ''}/schedules/${one.scheduleId ?? ''}`
-      return patch(at, { schedule: { ...change, etag: one.etag }, updateMask })
-    })
+    const updates = schedules
+      .slice(done, done + updatesAtOnceMax)
+      .map((one) => patch(schedulePath(one), buildUpdate(values, one.etag)))
     await Promise.all(updates).catch((error: unknown) => {
       if (done === 0) throw error
       throw new Error(`Stopped after ${plural(done, 'schedule')}. ${failureText(error)}`)

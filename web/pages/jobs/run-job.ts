@@ -4,12 +4,8 @@
 import { type ComponentChildren, h } from 'preact'
 import { path, post } from '#web/api/api'
 import { FieldError, FormButton, type Values } from '#web/controls/form'
-import {
-  buildCommandWithPayload,
-  dueHint,
-  dueOptions,
-  parseDueTime,
-} from '#web/controls/form-input'
+import { buildCommandWithPayload } from '#web/controls/form-input'
+import { dueField, dueOptions, parseDueTime } from '#web/controls/time-field'
 import { toBase64 } from '#web/text/format'
 import { go, type Route } from '#web/browser/route'
 import { outlineInput } from './input-outline.ts'
@@ -68,10 +64,7 @@ export function runJobButton(route: Route, job: Job): ComponentChildren {
     form: {
       title: `Run job ${handler}`,
       button: 'Run',
-      fields: [
-        { name: 'input', label: 'Input', help, api: 'payload', isLong: true },
-        { name: 'at', label: 'When', hint: 'now', help: dueHint, api: ['delay', 'scheduleTime'] },
-      ],
+      fields: [{ name: 'input', label: 'Input', help, api: 'payload', isLong: true }, dueField],
       initial: { input: outlineInput(declaration?.inputSchema) },
       command,
       send,

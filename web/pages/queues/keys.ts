@@ -4,12 +4,12 @@
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents, get, post } from '#web/api/api'
 import { card, type Column, empty, loaded, pill, table } from '#web/controls/controls'
-import { FormButton, type Values } from '#web/controls/form'
+import type { Values } from '#web/controls/form'
 import { count } from '#web/text/format'
 import { useEvent } from '#web/api/live'
 import type { Message } from '#web/messages'
 import { searchField, usePages } from '#web/controls/paged'
-import { assertUnchanged, EditButton } from '#web/resources/edit'
+import { assertUnchanged, EditButton, EditByNameButton } from '#web/resources/edit'
 import { type Editable, pathOf } from '#web/resources/kind'
 import { withDescription } from '#web/resources/resource-list'
 import {
@@ -121,6 +121,7 @@ function makeKeyEditable(queue: Queue, resource: Key): Editable<Key> {
   const { key = '' } = resource
   const of: Editable<Key> = {
     name: `key ${key}`,
+    intro: "These limits take the place of the queue's limits per key.",
     settings,
     resource,
     valuesOf: (one) => toFormValues(settings, one),
@@ -143,16 +144,8 @@ function makeKeyEditable(queue: Queue, resource: Key): Editable<Key> {
  * and is therefore not listed.
  */
 function newLimitButton(queue: Queue): ComponentChildren {
-  const form = {
-    title: 'Limit a key',
-    button: 'Save',
-    intro: "These limits replace the key's own, and the queue's limits per key.",
-    fields: [{ name: 'key', label: 'Key', isRequired: true }, ...settings],
-    command: (values: Values) => limitCommand(queue, values['key'] || 'KEY', values),
-    async send(values: Values, requestId: string): Promise<string> {
-      await setLimit(queue, values['key'] ?? '', values, requestId)
-      return `Saved key ${values['key']}.`
-    },
-  }
-  return h(FormButton, { label: 'Limit a key', form })
+  const find = async (key: string): Promise<Editable<Key>> =>
+    makeKeyEditable(queue, await makeKeyEditable(queue, { key }).reread())
+  const field = { name: 'key', label: 'Key', isRequired: true }
+  return h(EditByNameButton<Key>, { label: 'Limit a key', field, find })
 }

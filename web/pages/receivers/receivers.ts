@@ -17,7 +17,7 @@ import {
   table,
   relativeTime,
 } from '#web/controls/controls'
-import { FormButton, type FormProps, type Values } from '#web/controls/form'
+import { FormButton, type FormProps } from '#web/controls/form'
 import { count } from '#web/text/format'
 import { useLive } from '#web/api/live'
 import type { Message } from '#web/messages'
@@ -27,8 +27,8 @@ import { schedctl } from '#web/text/schedctl'
 import type { PageProps } from '#web/api/session'
 import type { Column } from '#web/elements/table'
 import { noteLine } from '../tasks/parts/cells.ts'
-import { FieldError } from '#web/controls/field-error'
-import { parseLimitField, parseNumberField } from '#web/controls/form-input'
+import { EditButton } from '#web/resources/edit'
+import { connectionsText, type HostLimit, limitHostButton, makeHostEditable } from './host-limit.ts'
 import { plural } from '#web/text/wording'
 
 type Receiver = Message<'Receiver'>
@@ -85,7 +85,7 @@ export function Receivers({ route, session }: PageProps): ComponentChildren {
       lead: 'The hosts and brokers that tasks call, over the last 15 minutes.',
     },
     mayChange && [
-      h(FormButton, { label: 'Limit a host', form: limitForm(context, {}) }),
+      limitHostButton(namespace, live.reload),
       h(FormButton, { label: 'Disable a URL', form: disableForm(context) }),
     ],
     loaded(live, ({ receivers, disabled, isCut }) => [
@@ -122,13 +122,13 @@ function buildColumns(context: Context): Column<Receiver>[] {
   const buttons = (receiver: Receiver): ComponentChildren => {
     const { host = '', target = '', failureCount } = receiver
     const href = linkTo(route, { page: 'failures', query: { target } })
-    const form = limitForm(context, receiver)
+    const of = makeHostEditable({ ...receiver, namespace: route.namespace }, context.after)
     return h(
       'span',
       { class: 'row-buttons' },
       failureCount &&
         h('a', { class: 'button', href, 'aria-label': `Failures of ${host}` }, 'Failures'),
-      mayChange && h(FormButton, { label: 'Limit', name: `Limit ${host}`, form }),
+      mayChange && h(EditButton<HostLimit>, { label: 'Limit', name: `Limit ${host}`, of }),
     )
   }
   const tasksLink = ({ host, target = '' }: Receiver): ComponentChildren =>
@@ -179,82 +179,6 @@ function connectionsNote({ connections, allowedConnections }: Receiver): Compone
   const set = connectionsText(connections)
   const now = allowedConnections === undefined ? set : String(allowedConnections)
   return now && noteLine(`connections per node: ${now}`, set !== '' && set !== now && ` (${set})`)
-}
-
-/** Formats a connection limit in the syntax of `schedctl target limit --connections`. */
-function connectionsText({ adaptive, maxPerNode }: Message<'ConnectionLimit'> = {}): string {
-  return [adaptive && 'auto', maxPerNode].filter(Boolean).join(':')
-}
-
-function parseConnectionLimit(text = ''): Message<'ConnectionLimit'> | undefined {
-  const given = text.trim()
-  if (given === '') return undefined
-  if (given === 'auto') return { adaptive: true }
-  const [, auto, max] = /^(auto:)?([1-9]\d{0,8})$/.exec(given) ?? []
-  if (max !== undefined) return { adaptive: auto !== undefined, maxPerNode: Number(max) }
-  throw new FieldError('connections', `"${text}" is no limit. Write it as 200, auto or auto:500.`)
-}
-
-function limitForm(
-  { route, after }: Context,
-  { host = '', limit = {}, connections }: Receiver,
-): Omit<FormProps, 'close'> {
-  const { namespace } = route
-  const half = { hint: 'no limit', isHalf: true }
-  const isUnlimited = ({ rate, burst, concurrency }: Values): boolean =>
-    !rate && !burst && !concurrency
-  const isCleared = (values: Values): boolean => isUnlimited(values) && !values['connections']
-  return {
-    title: host === '' ? 'Limit a host' : `Limit ${host}`,
-    button: 'Save',
-    intro: 'Attempts count over all queues and nodes. An empty field removes its limit.',
-    fields: [
-      {
-        name: 'host',
-        label: 'Host',
-        hint: 'https://api.example.com',
-        isRequired: true,
-        isFixed: host !== '',
-      },
-      { name: 'rate', label: 'Attempts per second', api: 'maxDispatchesPerSecond', ...half },
-      { name: 'concurrency', label: 'Attempts at a time', api: 'maxConcurrentDispatches', ...half },
-      { name: 'burst', label: 'Burst', api: 'maxBurstSize', hint: 'one second of attempts' },
-      {
-        name: 'connections',
-        label: 'Connections per node',
-        hint: "the node's default; or 200, auto, auto:500",
-      },
-    ],
-    initial: {
-      host,
-      rate: String(limit.maxDispatchesPerSecond ?? ''),
-      concurrency: String(limit.maxConcurrentDispatches ?? ''),
-      burst: String(limit.maxBurstSize ?? ''),
-      connections: connectionsText(connections),
-    },
-    command: ({ host: name = '', ...values }) =>
-      schedctl('target limit', [name || 'HOST'], {
-        namespace,
-        ...values,
-        clear: isCleared(values),
-      }),
-    async send(values, requestId) {
-      const next = {
-        maxDispatchesPerSecond: parseLimitField('rate', values['rate']),
-        maxConcurrentDispatches: parseLimitField('concurrency', values['concurrency']),
-        maxBurstSize: parseNumberField('burst', values['burst']),
-      }
-      const request = {
-        host: values['host'],
-        limit: isUnlimited(values) ? undefined : next,
-        connections: parseConnectionLimit(values['connections']),
-        requestId,
-      }
-      await post(path`/v1/namespaces/${namespace}/hostLimits:set`, request)
-      await after()
-      return isCleared(values) ? 'Limit removed.' : 'Limit saved.'
-    },
-  }
 }
 
 function disableForm({ route, after }: Context): Omit<FormProps, 'close'> {

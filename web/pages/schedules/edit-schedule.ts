@@ -15,6 +15,7 @@ import {
   updateCommand,
   scheduleToFormValues,
 } from './schedule-values.ts'
+import { withPatterns } from './patterns.ts'
 import { TimesPreview } from './times-preview.ts'
 
 const quotedCharsMax = 60
@@ -57,7 +58,7 @@ export function EditSchedule(props: {
   return h(Form, {
     title: `Edit schedule ${scheduleId}`,
     button: 'Save',
-    fields: listEditFields(opened),
+    fields: withPatterns(listEditFields(opened)),
     initial,
     close,
     send,

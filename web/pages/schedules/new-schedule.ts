@@ -14,12 +14,14 @@ import {
   listUncopiedScheduleParts,
   scheduleToFormValues,
 } from './schedule-values.ts'
+import { withPatterns } from './patterns.ts'
 import { TimesPreview } from './times-preview.ts'
+import { withoutDetectedType } from '../tasks/parts/work-settings.ts'
 import { displayZone } from '#web/text/zone'
 
 const fields: readonly Field[] = [
   { name: 'id', label: 'Id', hint: 'generated if empty', api: 'scheduleId' },
-  ...scheduleFields,
+  ...withPatterns(scheduleFields),
   {
     name: 'paused',
     label: 'Create it paused, with this reason',
@@ -63,7 +65,10 @@ export function NewSchedule(props: {
     send,
     intro: uncopied.length > 0 && `Not copied: ${uncopied.join(', ')}.`,
     // Default to the display time zone, because most users think in their own zone.
-    initial: scheduleToFormValues(like ?? { spec: { timeZone: displayZone() } }),
+    initial: withoutDetectedType(
+      scheduleToFormValues(like ?? { spec: { timeZone: displayZone() } }),
+      'taskTemplate.',
+    ),
     preview: (values) => h(TimesPreview, { namespace, values }),
     command: (values) => createCommand(namespace, values),
   })

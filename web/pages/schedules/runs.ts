@@ -11,7 +11,7 @@ import { linkTo, type Route } from '#web/browser/route'
 import { waitText } from '../tasks/parts/family.ts'
 import { runDurationMs } from './run-figures.ts'
 import { schedulePath } from './schedule-actions.ts'
-import { timeText } from './times-preview.ts'
+import { timeText } from './next-times.ts'
 
 const dotCount = 20
 const barsMax = 50

@@ -11,16 +11,12 @@ import { type Field, FormButton, type Values } from '#web/controls/form'
 import { skipText } from '#web/text/format'
 import { useDebounced, useLive } from '#web/api/live'
 import type { Schedule } from '#web/messages'
-import {
-  enumName,
-  listEnumLabels,
-  parseScheduleTime,
-  parseTimeField,
-} from '#web/resources/field-codecs'
+import { describeTime, parseTimeField, timeField } from '#web/controls/time-field'
+import { enumName, listEnumLabels } from '#web/resources/field-codecs'
 import { schedctl } from '#web/text/schedctl'
 import { sendPause } from '#web/api/second-pause'
 import { plural } from '#web/text/wording'
-import { editableTime, zoneName } from '#web/text/zone'
+import { editableTime } from '#web/text/zone'
 import { describeEnd, formatNotes, type Operation } from '../operations/operation-words.ts'
 
 export interface Subject {
@@ -66,7 +62,7 @@ export function pauseOrResume({ schedule, after }: Subject): ComponentChildren {
 }
 
 export function pauseUntil({ schedule, after }: Subject): ComponentChildren {
-  const end: Field = { name: 'until', label: 'Resume at', hint: '2027-01-31 15:00; empty: by hand' }
+  const end: Field = { ...timeField, name: 'until', label: 'Resume at', hint: 'by hand' }
   const requestOf = ({ reason, until = '' }: Values) => ({
     reason,
     until: until.trim() === '' ? undefined : parseTimeField(until, end),
@@ -81,7 +77,7 @@ export function pauseUntil({ schedule, after }: Subject): ComponentChildren {
     title: `Pause schedule ${schedule.scheduleId}`,
     button: 'Pause',
     send,
-    intro: `Runs that fall into the pause are skipped. Times are in ${zoneName()}.`,
+    intro: 'Runs that fall into the pause are skipped.',
     fields: [{ name: 'reason', label: 'Reason' }, end],
     command: (values: Values) => buildScheduleCommand('pause', schedule, requestOf(values)),
   }
@@ -124,8 +120,8 @@ const backfillFields: readonly Field[] = [
 
 function backfillRequest(values: Values, timeZone: string | undefined) {
   return {
-    startTime: parseScheduleTime(values['from'] ?? '', from, timeZone),
-    endTime: parseScheduleTime(values['until'] ?? '', until, timeZone),
+    startTime: parseTimeField(values['from'] ?? '', from, timeZone || 'UTC'),
+    endTime: parseTimeField(values['until'] ?? '', until, timeZone || 'UTC'),
     overlapPolicy: enumName(overlap, values['overlap'] ?? ''),
     maxPerSecond: values['rate']?.trim() || undefined,
     force: values['force'] === 'true' || undefined,
@@ -135,14 +131,17 @@ function backfillRequest(values: Values, timeZone: string | undefined) {
 export function backfill({ schedule, after }: Subject): ComponentChildren {
   const at = `${schedulePath(schedule)}:backfill`
   const timeZone = schedule.spec?.timeZone
+  const describe = (text: string): string => describeTime(text, timeZone || 'UTC')
   const nowMs = Date.now()
   const form = {
     title: `Backfill schedule ${schedule.scheduleId}`,
     button: 'Backfill',
     intro:
       'Runs the missed times of a period in the past. Those that have run do not run again. ' +
-      `Times are in ${zoneName()}. A date alone is the start of that day in the schedule's zone.`,
-    fields: backfillFields,
+      "A date alone is the start of that day in the schedule's zone.",
+    fields: backfillFields.map((one) =>
+      one === from || one === until ? { ...one, describe } : one,
+    ),
     // This is the API's default, which skips none of the runs.
     initial: {
       from: editableTime(nowMs - 86_400_000),

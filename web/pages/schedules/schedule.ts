@@ -25,7 +25,7 @@ import type { Message, Schedule } from '#web/messages'
 import { choiceLabel, describeNewerFields, settingAt } from '#web/resources/table-settings'
 import { go, linkTo, type Route } from '#web/browser/route'
 import { schedctl } from '#web/text/schedctl'
-import { EditSchedule } from './edit-schedule.ts'
+import { EditSchedule, NewSchedule } from './forms-on-demand.ts'
 import { durationBars, runTable } from './runs.ts'
 import {
   backfill,
@@ -37,12 +37,11 @@ import {
 } from './schedule-actions.ts'
 import { ScheduleSummary } from './schedule-summary.ts'
 import { settings, scheduleToFormValues } from './schedule-values.ts'
-import { explain, explanations, nextTimes, timeText } from './times-preview.ts'
+import { explain, explanations, nextTimes, timeText } from './next-times.ts'
 import { WhyNot } from './why-not.ts'
 import type { PageProps } from '#web/api/session'
 import { renderRequest } from '../tasks/parts/timeline.ts'
 import { zoneName } from '#web/text/zone'
-import { NewSchedule } from './new-schedule.ts'
 
 const everyMs = 3_000
 const runsShown = { first: 25, most: 1_000 } as const

@@ -39,7 +39,7 @@ import { useSuggestions } from '../tasks/parts/filter-bar.ts'
 import { splitCommaList } from '../tasks/parts/filter.ts'
 import { pairLines } from '#web/controls/form-input'
 import { plural } from '#web/text/wording'
-import { NewSchedule } from './new-schedule.ts'
+import { NewSchedule } from './forms-on-demand.ts'
 
 type Counts = Message<'CountSchedulesResponse'>
 

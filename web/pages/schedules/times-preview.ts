@@ -1,16 +1,25 @@
-// Shows a schedule's upcoming runs. Next to a form, it also describes the entered times in words
-// and shows how saving would change the upcoming runs.
+// The preview beside a schedule's form. It describes the entered times in words, and shows how
+// saving would change the upcoming runs.
 
 import { type ComponentChildren, h } from 'preact'
-import { path, post } from '#web/api/api'
-import { loading, relativeTime } from '#web/controls/controls'
+import { ApiError, dryRun, formatWarning, path } from '#web/api/api'
+import { callout, loading } from '#web/controls/controls'
 import { assignErrorsToFields, type Values } from '#web/controls/form-fields'
 import { skipText } from '#web/text/format'
 import { useDebounced, useLive } from '#web/api/live'
 import type { Message, Schedule } from '#web/messages'
-import { capitalized } from '#web/text/wording'
-import { clockTime, formatDay, zoneName } from '#web/text/zone'
+import { zoneName } from '#web/text/zone'
 import {
+  explain,
+  explanations,
+  nextTimes,
+  type ScheduleExplanation,
+  shownMax,
+  timeText,
+} from './next-times.ts'
+import { schedulePath } from './schedule-actions.ts'
+import {
+  buildScheduleChange,
   hasTimes,
   scheduleFields,
   buildSpec,
@@ -18,73 +27,45 @@ import {
   scheduleToFormValues,
 } from './schedule-values.ts'
 
-type ScheduleExplanation = Message<'ExplainScheduleResponse'>
-type Time = Message<'MatchingTime'>
-
-const shownMax = 6
 const pollIntervalMs = 30_000
 
-export function explain(namespace: string, request: object): Promise<ScheduleExplanation> {
-  return post<'ExplainScheduleResponse'>(
-    path`/v1/namespaces/${namespace}/schedules:explain`,
-    request,
-  )
-}
-
-/**
- * Formats a time like `Sun 31 Jan 02:00`. Seconds are added if they are not zero, and the year if
- * the time is far away.
- */
-export function timeText(time = ''): string {
-  const isFar = Math.abs(Date.parse(time) - Date.now()) > 300 * 86_400_000
-  const clock = clockTime(time, { hasSeconds: Date.parse(time) % 60_000 !== 0 })
-  return `${formatDay(time)}${isFar ? ` ${time.slice(0, 4)}` : ''} ${clock}`
-}
-
-export function nextTimes(times: readonly Time[] = []): ComponentChildren {
-  if (times.length === 0) return h('p', { class: 'note' }, 'No coming run is known.')
-  const items = times.slice(0, shownMax).map(({ nominalTime, runTime, skipReason, note = '' }) => {
-    const why = skipText(skipReason)
-    const notes = [why && `skipped: ${why}`, note].filter(Boolean).map((text) => `, ${text}`)
-    const time = runTime ?? nominalTime
-    return h(
-      'li',
-      { key: nominalTime },
-      h(why === '' ? 'span' : 's', null, timeText(time)),
-      h('span', { class: 'note' }, relativeTime(time), notes),
-    )
-  })
-  return h('ol', { class: 'times' }, items)
-}
-
-/**
- * The codes of explanations that are omitted, because the pages already show the same information.
- */
-const shownElsewhere = new Set(['NEXT', 'PAUSED', 'FAILING'])
-
-export function explanations(all: ScheduleExplanation['explanations'] = []): ComponentChildren {
-  const items = all
-    .filter(({ code = '' }) => !shownElsewhere.has(code))
-    .map(({ message }) => h('li', null, formatExplanation(message)))
-  return h('ul', { class: 'caveats note' }, items)
-}
-
-/**
- * Turns a message from the server into a sentence, and converts its times to the display zone.
- */
-export function formatExplanation(message = ''): string {
-  const text = message.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g, (time) =>
-    timeText(time),
-  )
-  return `${capitalized(text)}.`
-}
-
-export function TimesPreview(props: {
+interface PreviewProps {
   readonly namespace: string
   readonly values: Values
   /** The schedule that is being edited. It is absent for a new schedule. */
   readonly before?: Schedule
-}): ComponentChildren {
+}
+
+/** Returns the warnings that saving would give, or undefined while the form cannot be saved. */
+function useWarnings({
+  namespace,
+  before,
+  values: typed,
+}: PreviewProps): readonly Message<'Warning'>[] | undefined {
+  const values = useDebounced(typed)
+  const check = async (): Promise<readonly Message<'Warning'>[] | undefined> => {
+    const { schedule, updateMask } = buildScheduleChange(before ?? {}, values)
+    if (!hasTimes(values) || updateMask === '') return undefined
+    if (before) return await dryRun('PATCH', schedulePath(before), { schedule, updateMask })
+    const request = { schedule: { ...schedule, scheduleId: values['id']?.trim() } }
+    return await dryRun('POST', path`/v1/namespaces/${namespace}/schedules`, request)
+  }
+  const key = JSON.stringify(['warnings', namespace, before?.scheduleId, before?.etag, values])
+  return useLive(key, pollIntervalMs, () => check().catch(findLostRuns)).value
+}
+
+/**
+ * Picks the refusals of settings that would lose runs. Any other error waits until the form is
+ * submitted, because a form is incomplete while it is being filled in.
+ */
+function findLostRuns(error: unknown): Message<'Warning'>[] | undefined {
+  const found = (error instanceof ApiError ? error.violations : [])
+    .filter(({ field }) => /^schedule\.(?:jitter|catchup\.mode)$/.test(field))
+    .map(({ field, description }) => ({ field, message: description }))
+  return found.length > 0 ? found : undefined
+}
+
+export function TimesPreview(props: PreviewProps): ComponentChildren {
   const { namespace, before } = props
   const values = useDebounced(pickTimeValues(props.values))
   // `H` in a cron expression is derived from a hash of the schedule's id, so the preview needs the
@@ -120,8 +101,12 @@ export function TimesPreview(props: {
       return { wrong: Object.values(assignErrorsToFields(error, scheduleFields)).join('\n') }
     }
   })
+  const warnings = useWarnings(props)
   const { old, fresh, wrong } = value ?? {}
   const meaning = fresh ?? old
+  // The stored schedule's explanation may warn of a jitter that the user has just removed.
+  const isWarnedOf = (code?: string): boolean =>
+    warnings !== undefined && (code === 'RUNS_LOST' || warnings.some((one) => one.code === code))
   return h(
     'div',
     { class: 'preview', 'aria-live': 'polite' },
@@ -129,12 +114,13 @@ export function TimesPreview(props: {
       ? h('p', { class: 'note' }, 'The next runs appear here.')
       : value === undefined && loading(),
     wrong && h('p', { class: 'trouble' }, wrong),
+    warnings?.map((one) => callout('warn', formatWarning(one))),
     meaning && [
       h('p', { class: 'meaning' }, meaning.summary),
       old && fresh
         ? renderTimesDiff(old, fresh)
         : [h('h3', null, `Next runs, ${zoneName()}`), nextTimes(meaning.nextTimes)],
-      explanations(meaning.explanations),
+      explanations(meaning.explanations?.filter(({ code }) => !isWarnedOf(code))),
     ],
   )
 }

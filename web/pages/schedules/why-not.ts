@@ -2,13 +2,13 @@
 // did or did not run then.
 
 import { type ComponentChildren, h } from 'preact'
-import { useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { card, commandLine, loaded } from '#web/controls/controls'
 import { useLive } from '#web/api/live'
 import type { Schedule } from '#web/messages'
 import { schedctl } from '#web/text/schedctl'
-import { editableTime, parseInstant, zoneName } from '#web/text/zone'
-import { explain, formatExplanation } from './times-preview.ts'
+import { dateTime, editableTime, readTypedTime, toInstant, zoneName } from '#web/text/zone'
+import { explain, formatExplanation } from './next-times.ts'
 
 const pollIntervalMs = 10_000
 const periodPattern = /^\d{4}-\d\d(?:-\d\d)?$/
@@ -18,14 +18,21 @@ export function WhyNot({ schedule }: { readonly schedule: Schedule }): Component
   const [example] = useState(editableTime(lastNominalTime ?? Date.now()))
   const [asked, setAsked] = useState<string>()
   const period = periodPattern.exec(asked?.trim() ?? '')?.[0]
-  const atTime = asked === undefined || period !== undefined ? undefined : parseInstant(asked)
+  // Read it once, because a time such as "2h ago" would move with each poll.
+  const read = useMemo(() => {
+    const moment = readTypedTime(asked ?? '')
+    return moment.ok
+      ? { time: toInstant(moment.value) }
+      : { wrong: `${moment.wrong}; ${moment.howToFix}.` }
+  }, [asked])
+  const atTime = period === undefined ? read.time : undefined
   const at = period ?? atTime
   const live = useLive(
     `why ${namespace} ${scheduleId} ${asked} ${at}`,
     pollIntervalMs,
     async () => {
       if (asked === undefined) return []
-      if (at === undefined) throw new Error(`"${asked}" is not a time such as ${example}.`)
+      if (at === undefined) throw new Error(read.wrong)
       return (await explain(namespace, { scheduleId, atTime, period })).explanations ?? []
     },
   )
@@ -54,6 +61,7 @@ export function WhyNot({ schedule }: { readonly schedule: Schedule }): Component
       { class: 'note' },
       `Or give a day, or a month such as ${example.slice(0, 7)}, in the schedule's zone: ${ownZone}.`,
     ),
+    atTime && h('p', { class: 'note' }, `${dateTime(atTime)} ${zoneName()}:`),
     h('div', { 'aria-live': 'polite' }, asked !== undefined && answer),
     at && commandLine(schedctl('schedule explain', [scheduleId], { namespace, at })),
   )

@@ -3,15 +3,18 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { ApiError, failureText, newRequestId, path, post } from '#web/api/api'
-import { callout, card, commandLine, pill, sideBySide } from '#web/controls/controls'
+import { buildActionKey, forgetRequest, runAction } from '#web/api/actions'
+import { ApiError, failureText, path, post } from '#web/api/api'
+import { callout, card, commandLine, sideBySide } from '#web/controls/controls'
 import { download } from '#web/controls/download'
-import { count, formatEnum } from '#web/text/format'
+import { count } from '#web/text/format'
 import type { Message } from '#web/messages'
 import { listAll } from '#web/resources/resource-list'
 import { schedctl } from '#web/text/schedctl'
 import type { PageProps } from '#web/api/session'
 import { plural } from '#web/text/wording'
+import { useKeptInput } from '#web/browser/kept-input'
+import { describeLeftOut, findDeletionObstacles, renderChange } from './resource-changes.ts'
 import type * as ResourceFile from './resource-file.ts'
 
 type Change = Message<'ResourceChange'>
@@ -29,9 +32,9 @@ interface Input {
 interface Outcome {
   readonly tone: string
   readonly text: string
+  readonly note?: string
   readonly changes?: readonly Change[]
-  /** This is set only while the changes are waiting for the user's confirmation. */
-  readonly requestId?: string
+  readonly awaitsConfirmation?: true
 }
 
 type Editor = ReturnType<typeof useEditor>
@@ -46,7 +49,7 @@ const loadFileParser = (): Promise<typeof ResourceFile> =>
 
 export function ExportAndApply({ route: { namespace }, session }: PageProps): ComponentChildren {
   const at = path`/v1/namespaces/${namespace}/resources`
-  const editor = useEditor()
+  const editor = useEditor(namespace)
   const { button, write } = editor
   const exported = async (format: Format): Promise<string> =>
     (await loadFileParser()).formatResourceFile(await listAll(at, 'resources'), format)
@@ -66,13 +69,21 @@ export function ExportAndApply({ route: { namespace }, session }: PageProps): Co
   )
   if (!session.mayCall('ConfigService/ApplyResources', namespace)) return exporting
   const load = button('Load the current state', async () => write({ text: await exported('yaml') }))
-  const editing = card({ title: 'Apply', actions: load }, renderInputs(editor, at))
+  const editing = card({ title: 'Apply', actions: load }, renderInputs(editor, at, namespace))
   return [exporting, sideBySide(editing, card('Changes', renderChanges(editor, at, namespace)))]
 }
 
-function renderInputs({ input, write, run, button }: Editor, at: string): ComponentChildren {
+function renderInputs(
+  { input, write, run, button }: Editor,
+  at: string,
+  namespace: string,
+): ComponentChildren {
   const open = ({ currentTarget }: Event): void => {
-    const chosen = [...((currentTarget as HTMLInputElement).files ?? [])]
+    const control = currentTarget as HTMLInputElement
+    const chosen = [...(control.files ?? [])]
+    // Only the editor's text is applied. If the control kept the files, the browser would report no
+    // change when the user corrects them on disk and chooses them again.
+    control.value = ''
     if (chosen.length > 0)
       run(async () => write({ text: await (await loadFileParser()).readFiles(chosen) }))
   }
@@ -111,7 +122,7 @@ function renderInputs({ input, write, run, button }: Editor, at: string): Compon
     h(
       'div',
       { class: 'actions' },
-      button('Show changes', () => plan(at, input)),
+      button('Show changes', () => preview(namespace, at, input)),
     ),
   )
 }
@@ -122,7 +133,7 @@ function renderChanges({ input, outcome, button }: Editor, at: string, namespace
     deletedCount === 0
       ? ['Apply', 'main']
       : [`Apply, and delete ${count(deletedCount)}`, 'main dangerous']
-  const accept = outcome?.requestId && button(label, () => apply(at, input, outcome), look)
+  const accept = outcome?.awaitsConfirmation && button(label, () => apply(at, input, outcome), look)
   const pruning = { prune: input.prune.trim(), maxDeletions: deletedCount || undefined }
   return h(
     'div',
@@ -134,13 +145,16 @@ function renderChanges({ input, outcome, button }: Editor, at: string, namespace
         ? callout(outcome.tone, outcome.text, accept)
         : 'Nothing changes before you have seen it here.',
     ),
+    outcome?.note && h('p', { class: 'note' }, outcome.note),
     outcome?.changes?.map(renderChange),
     commandLine(schedctl('apply', [], { file: 'resources.yaml', ...pruning, namespace })),
   )
 }
 
-function useEditor() {
-  const [input, setInput] = useState<Input>({ text: '', prune: '' })
+const noInput: Input = { text: '', prune: '' }
+
+function useEditor(namespace: string) {
+  const [input, setInput] = useKeptInput(`apply ${namespace}`, noInput)
   // Store each diff with the input that produced it, so that editing the input hides the diff.
   const [shown, setShown] = useState<{
     readonly of: Input
@@ -201,7 +215,19 @@ async function plan(at: string, input: Input): Promise<Outcome> {
     .map((action) => `${count(countChanges(changes, action))} ${action.toLowerCase()}d`)
   const text = `${resources(changes.length)} would change: ${parts.join(', ')}.`
   const tone = countChanges(changes, 'DELETE') > 0 ? 'warn' : 'busy'
-  return { tone, text, changes, requestId: newRequestId() }
+  return { tone, text, changes, awaitsConfirmation: true }
+}
+
+/** Adds to the plan what a dry run does not tell: which resources stay, and which cannot go. */
+async function preview(namespace: string, at: string, input: Input): Promise<Outcome> {
+  const planned = await plan(at, input)
+  const { changes = [] } = planned
+  const obstacles = await findDeletionObstacles(namespace, changes)
+  if (obstacles.length > 0) return { tone: 'bad', text: obstacles.join('\n'), changes }
+  const written = (await loadFileParser()).resourcesIn(input.text).map(({ value }) => value)
+  const note = describeLeftOut(await listAll(at, 'resources'), written, changes)
+  if (note === '') return planned
+  return { ...planned, note, ...(changes.length === 0 && { text: 'Nothing would change.' }) }
 }
 
 /**
@@ -219,29 +245,17 @@ async function apply(at: string, input: Input, agreed: Outcome): Promise<Outcome
   // the server would replace a limit of 0 with its default.
   const maxDeletions = countChanges(now.changes, 'DELETE')
   const bounded = maxDeletions === 0 ? { ...input, prune: '' } : input
-  const changes = await send(at, bounded, { maxDeletions, requestId: agreed.requestId })
+  let changes: Change[] = []
+  const act = async (requestId: string): Promise<string> => {
+    changes = await send(at, bounded, { maxDeletions, requestId })
+    return ''
+  }
+  // The plan that was just made has shown what an earlier attempt without an answer has changed.
+  const key = buildActionKey('Apply')
+  forgetRequest(key)
+  await runAction({ key, name: 'Apply', act })
   const failedCount = changes.filter(({ error }) => error !== undefined).length
   if (failedCount === 0)
     return { tone: 'good', text: `Changed ${resources(changes.length)}.`, changes }
   return { tone: 'bad', text: `${failedCount} of ${resources(changes.length)} failed.`, changes }
-}
-
-function renderChange(change: Change): ComponentChildren {
-  const { kind, resourceId, fields = [], warnings = [], error } = change
-  const action = formatEnum(change.action, 'CHANGE_ACTION')
-  const line = (sign: string, tone: string, field = '', value?: string): ComponentChildren =>
-    value !== undefined && h('li', { class: tone }, `${sign} ${field}: ${value}`)
-  const lines = fields.map(({ path: field, oldValue, newValue }) => [
-    line('−', 'bad', field, oldValue),
-    line('+', 'good', field, newValue),
-  ])
-  const title = ` ${formatEnum(kind, 'RESOURCE_KIND')} ${resourceId}`
-  return h(
-    'div',
-    { class: 'resource-change' },
-    h('h3', null, pill(action, { create: 'good', delete: 'bad' }[action] ?? 'busy'), title),
-    lines.length > 0 && h('ul', null, lines),
-    warnings.map((warning) => h('p', { class: 'warning' }, warning)),
-    error && h('p', { class: 'trouble' }, error.message),
-  )
 }

@@ -2,6 +2,7 @@
 // dashboard does not offer it.
 
 import { type ComponentChildren, h } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
 import type { Outcome } from '#web/api/actions'
 import { ApiError, path, post } from '#web/api/api'
 import {
@@ -19,7 +20,8 @@ import { bytes } from '#web/text/format'
 import type { Message } from '#web/messages'
 import { searchField } from '#web/controls/paged'
 import { withDescription, listAll, useFresh } from '#web/resources/resource-list'
-import { go, type Route } from '#web/browser/route'
+import { useKeptInput } from '#web/browser/kept-input'
+import { go, linkTo, type Route } from '#web/browser/route'
 import { schedctl } from '#web/text/schedctl'
 import type { PageProps } from '#web/api/session'
 
@@ -41,8 +43,22 @@ async function listBackups(location: string): Promise<{ readonly backups?: Backu
   }
 }
 
+/** Returns the location in the URL. The tab's link has none, so it brings back the last one. */
+function useLocation(route: Route): string {
+  const given = route.query['location'] ?? ''
+  const [last, setLast] = useKeptInput('backup location', '')
+  const isOpening = useRef(true)
+  useEffect(() => {
+    const isRestored = isOpening.current && given === '' && last !== ''
+    isOpening.current = false
+    if (isRestored) location.replace(linkTo(route, { id: route.id, query: { location: last } }))
+    else setLast(() => given)
+  }, [given])
+  return given
+}
+
 export function Backups({ route, session }: PageProps): ComponentChildren {
-  const location = route.query['location'] ?? ''
+  const location = useLocation(route)
   // Poll rarely, because the server reads every backup's manifest for each request.
   const live = useFresh(`backups ${location}`, 15_000, () => listBackups(location))
   const mayChange = session.mayCall('ClusterService/CreateBackup')

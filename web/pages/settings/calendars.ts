@@ -9,6 +9,7 @@ import { withDescription, type Listing } from '#web/resources/resource-list'
 import { weekdays } from '#web/resources/syntaxes'
 import { formSettings } from '#web/resources/table-settings'
 import { plural } from '#web/text/wording'
+import { isoDate } from '#web/text/zone'
 
 type Calendar = Message<'Calendar'>
 
@@ -22,9 +23,14 @@ function summarizeDays(one: Calendar): string {
   return parts.filter(Boolean).join(', ') || 'none'
 }
 
-function formatNextDate({ days: all = [] }: Calendar): string {
-  const today = new Date().toISOString().slice(0, 10)
-  const coming = all.filter(({ date = '' }) => date >= today)
+function formatNextDate({ days = [], annualDays = [] }: Calendar): string {
+  const today = isoDate(Date.now())
+  // The next 29 February is at most eight years away.
+  const years = Array.from({ length: 9 }, (_, ahead) => Number(today.slice(0, 4)) + ahead)
+  const yearly = annualDays
+    .flatMap((day) => years.map((year) => ({ date: `${year}-${day}`, name: '' })))
+    .filter(({ date }) => new Date(date).toJSON()?.startsWith(date))
+  const coming = [...days, ...yearly].filter(({ date = '' }) => date >= today)
   const [next] = coming.toSorted((a, b) => (a.date ?? '').localeCompare(b.date ?? ''))
   return next === undefined ? '–' : `${next.date} ${next.name ?? ''}`
 }
@@ -40,8 +46,14 @@ function renderSubscription(calendar: Calendar): ComponentChildren {
   return warnings === '' ? read : withDescription(read, longText(warnings))
 }
 
+/** The server replaces the calendar's days by those of the file and of the same request. */
+const ics = {
+  paths: ['days', 'annualDays'],
+  help: 'Its all-day events are added to the days above. To replace those, empty their fields.',
+}
+
 export const calendars: Listing<Calendar> = {
-  kind: { ...resources.Calendar, settings: formSettings('Calendar') },
+  kind: { ...resources.Calendar, settings: formSettings('Calendar', { changes: { ics } }) },
   title: 'Calendars',
   purpose: 'Days such as public holidays, which schedules leave out or keep to.',
   columns: [

@@ -16,10 +16,10 @@ export const grantsCodec = {
         ({ namespace, role }) => `${namespace ? `${namespace}=` : ''}${formatEnum(role, 'ROLE')}`,
       )
       .join(', '),
-  read: (text: string): object[] =>
+  read: (text: string): Grant[] =>
     codecs.list.read(text).map((written) => {
       const [, namespace = '', role = ''] = /^(?:(.+)=)?(.*)$/.exec(written) ?? []
-      return { namespace, role: `ROLE_${role.toUpperCase()}` }
+      return { namespace, role: `ROLE_${role.toUpperCase()}` } as Grant
     }),
   words: codecs.list.words,
 } satisfies Codec
@@ -35,7 +35,7 @@ export const grantsSetting: Setting = {
 
 export function grantsText(grants: readonly Grant[] = []): string {
   const each = grants.map(
-    ({ namespace, role }) => `${formatEnum(role, 'ROLE')} in ${namespace ?? 'all'}`,
+    ({ namespace, role }) => `${formatEnum(role, 'ROLE')} in ${namespace || 'all'}`,
   )
   return each.join(', ') || 'none'
 }
@@ -68,4 +68,15 @@ export function grantFields({ session }: PageProps, namespaces: readonly string[
 /** Formats the values of `grantFields` as a grant, such as `shop=editor`. */
 export function formatChosenGrant({ role = '', namespace = '' }: Values): string {
   return namespace === '' || role === 'operator' ? role : `${namespace}=${role}`
+}
+
+/**
+ * Adds a grant such as `shop=viewer`. It takes the place of the role in the same namespace, because
+ * the higher of two would go on applying. A worker's role stands beside the others.
+ */
+export function withGrant(grants: readonly Grant[], written: string): string {
+  const [added = {}] = grantsCodec.read(written)
+  const placeOf = ({ namespace = '', role }: Grant): string =>
+    `${namespace} ${role === 'ROLE_WORKER'}`
+  return grantsCodec.show([...grants.filter((one) => placeOf(one) !== placeOf(added)), added])
 }

@@ -13,7 +13,14 @@ import { listAll, useList } from '#web/resources/resource-list'
 import { toFormValues } from '#web/resources/setting'
 import { schedctl } from '#web/text/schedctl'
 import type { PageProps } from '#web/api/session'
-import { grantFields, formatChosenGrant, grantsCodec, grantsSetting, grantsText } from './grants.ts'
+import {
+  grantFields,
+  formatChosenGrant,
+  grantsCodec,
+  grantsSetting,
+  grantsText,
+  withGrant,
+} from './grants.ts'
 
 type Person = Message<'SubjectGrants'>
 
@@ -87,12 +94,16 @@ function buildGrantForm(
   shown: readonly Person[],
 ): Omit<FormProps, 'close'> {
   const subjectIn = ({ subject = '' }: Values): string => subject.trim()
-  // The call replaces all of the subject's roles, so it has to include the existing ones.
-  const allRoles = (values: Values, people: readonly Person[]): string => {
-    const { grants = [] } = people.find(({ subject }) => subject === subjectIn(values)) ?? {}
-    return [
-      ...new Set([...grantsCodec.words(grantsCodec.show(grants)), formatChosenGrant(values)]),
-    ].join()
+  const grantsOf = (values: Values, people: readonly Person[]) =>
+    people.find(({ subject }) => subject === subjectIn(values))?.grants ?? []
+  // The call replaces all of the subject's roles, so it has to include those that stay.
+  const allRoles = (values: Values, people: readonly Person[]): string =>
+    withGrant(grantsOf(values, people), formatChosenGrant(values))
+  const describe = (_: string, values: Values): string => {
+    const [now, next] = [grantsOf(values, shown), grantsCodec.read(allRoles(values, shown))]
+    return now.length === 0
+      ? ''
+      : `Roles now: ${grantsText(now)}.\nAfter saving: ${grantsText(next)}.`
   }
   const help = 'As the provider or the certificate names them. They see it after signing in.'
   return {
@@ -100,7 +111,7 @@ function buildGrantForm(
     button: 'Save',
     initial: { role: 'viewer', namespace: props.route.namespace },
     fields: [
-      { name: 'subject', label: 'Subject', help, isRequired: true },
+      { name: 'subject', label: 'Subject', help, describe, isRequired: true },
       ...grantFields(props, namespaces),
     ],
     command: (values) => buildSetCommand(subjectIn(values) || 'SUBJECT', allRoles(values, shown)),

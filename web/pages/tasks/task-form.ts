@@ -5,13 +5,14 @@ import type { Field, Values } from '#web/controls/form'
 import type { Task } from '#web/messages'
 import * as table from '#web/resources/setting'
 import { tableSettings } from '#web/resources/table-settings'
+import { buildCommandWithPayload } from '#web/controls/form-input'
+import { dueField, dueOptions, parseDueTime } from '#web/controls/time-field'
 import {
-  dueHint,
-  parseDueTime,
-  dueOptions,
-  buildCommandWithPayload,
-} from '#web/controls/form-input'
-import { uncopiedParts, withContentType, withTarget } from './parts/work-settings.ts'
+  uncopiedParts,
+  withContentType,
+  withoutDetectedType,
+  withTarget,
+} from './parts/work-settings.ts'
 
 const titles = {
   request: 'Request',
@@ -30,14 +31,7 @@ export function taskFields(queues: readonly string[]): Field[] {
   const callback = { hint: 'https://…', section: titles.retention, isHalf: true }
   return [
     ...settings.map((one) => (one.name === 'queue' ? { ...one, suggestions: queues } : one)),
-    {
-      name: 'at',
-      label: 'When',
-      hint: 'now',
-      help: dueHint,
-      api: ['delay', 'scheduleTime'],
-      isHalf: true,
-    },
+    { ...dueField, isHalf: true },
     { name: 'id', label: 'Id', hint: 'generated if empty', api: 'taskId' },
     { name: 'onSuccess', label: 'On success, call', api: 'callbacks', ...callback },
     { name: 'onFailure', label: 'On failure, call', ...callback },
@@ -89,7 +83,7 @@ export function createCommand(namespace: string, values: Values): string {
  * so that the copy becomes a new task.
  */
 export function taskToFormValues(task: Task): Values {
-  const values = table.toFormValues(settings, task)
+  const values = withoutDetectedType(table.toFormValues(settings, task))
   // The API returns 0 for a time limit that is not set. Show it as an empty field.
   const unset = settings
     .filter(({ name, codec }) => codec === table.codecs.duration && values[name] === '0s')

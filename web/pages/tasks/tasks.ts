@@ -43,7 +43,7 @@ import { useInputs } from './parts/inputs.ts'
 import { pairLines } from '#web/controls/form-input'
 import { useRangedPages } from './parts/ranged-pages.ts'
 import { planStateChips, taskStates } from './parts/state-chips.ts'
-import { NewTask } from './new-task.ts'
+import { NewTask } from './new-task-on-demand.ts'
 
 const waitingStates = ['PENDING', 'READY', 'RETRYING']
 const searches = ['id', 'queue', 'schedule', 'target', 'labels', 'error', 'signal'] as const

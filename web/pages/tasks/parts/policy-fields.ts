@@ -1,7 +1,7 @@
 // The form fields that give existing tasks a new timeout or retry policy.
 
 import type { Field, Values } from '#web/controls/form'
-import { parseNumberField } from '#web/controls/form-input'
+import { parseLimitField } from '#web/controls/form-input'
 import type { CommandOptions } from '#web/text/schedctl'
 
 const look = { hint: 'unchanged', isHalf: true }
@@ -24,6 +24,6 @@ export function readPolicyOptions(values: Values): CommandOptions & Values {
 export function buildPolicyChange(values: Values): object | undefined {
   const { attemptTimeout, ...retry } = readPolicyOptions(values)
   if (Object.keys(retry).length === 0) return attemptTimeout ? { attemptTimeout } : undefined
-  const maxAttempts = parseNumberField('maxAttempts', values['maxAttempts'])
+  const maxAttempts = parseLimitField('maxAttempts', values['maxAttempts'])
   return { attemptTimeout, retryPolicy: { ...retry, maxAttempts } }
 }

@@ -13,13 +13,8 @@ import { schedctl } from '#web/text/schedctl'
 import type { PageProps } from '#web/api/session'
 import { cancelQuestion, hasFailedWaiting, hasRun, runQuestion, findActiveWait } from './family.ts'
 import { useSuggestions } from './filter-bar.ts'
-import {
-  dueHint,
-  parseDueTime,
-  dueOptions,
-  payloadText,
-  buildCommandWithPayload,
-} from '#web/controls/form-input'
+import { payloadText, buildCommandWithPayload } from '#web/controls/form-input'
+import { dueField, dueOptions, parseDueTime } from '#web/controls/time-field'
 import { buildPolicyChange, policyFields, readPolicyOptions } from './policy-fields.ts'
 import { signalForm } from './signal-form.ts'
 import { sentence } from './words.ts'
@@ -185,15 +180,14 @@ function deleteAction({ route, task }: ActionsProps): ComponentChildren {
 
 function rescheduleForm(task: Task): Omit<FormProps, 'close'> {
   const { namespace, taskId = '' } = task
+  const to: Field = { ...dueField, label: 'To', hint: 'tomorrow 09:00', isRequired: true }
   return {
     title: 'Reschedule task',
     button: 'Reschedule',
-    fields: [
-      { name: 'at', label: 'To', hint: dueHint, api: ['delay', 'scheduleTime'], isRequired: true },
-    ],
+    fields: [to],
     command: ({ at }) => schedctl('task reschedule', [taskId], { namespace, ...dueOptions(at) }),
     send: async ({ at }, requestId) => {
-      const request = { ...parseDueTime(at), requestId }
+      const request = { ...parseDueTime(at, to), requestId }
       const answer = await post<'RescheduleTaskResponse'>(`${pathOf(task)}:reschedule`, request)
       const attempt = answer.inFlightAttempt?.attemptNumber
       if (attempt === undefined) return 'Task rescheduled.'

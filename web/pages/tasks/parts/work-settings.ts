@@ -75,6 +75,15 @@ export function withContentType(values: Values, at = ''): Values {
   }
 }
 
+/**
+ * Empties a content type that the payload implies, so that in a copy it follows the payload that the
+ * user types.
+ */
+export function withoutDetectedType(values: Values, at = ''): Values {
+  const isDetected = values[`${at}contentType`] === detectContentType(values[`${at}payload`] ?? '')
+  return isDetected ? { ...values, [`${at}contentType`]: '' } : values
+}
+
 export function detectContentType(text: string): string {
   if (text === '') return ''
   try {
