@@ -6,7 +6,7 @@ import { type ComponentChildren, h } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { type ButtonLook, buildButtonAttributes } from './action.ts'
 import { buildActionKey, forgetRequest, type Outcome, runAction } from '../api/actions.ts'
-import { ApiError } from '../api/api.ts'
+import { ApiError, failureText } from '../api/api.ts'
 import { commandLine } from '../elements/copy.ts'
 import { Dialog } from '../elements/dialog.ts'
 import {
@@ -16,6 +16,7 @@ import {
   renderFields,
   type Values,
 } from './form-fields.ts'
+import { notify } from '../elements/notices.ts'
 
 export { type Field, FieldError, type Values } from './form-fields.ts'
 
@@ -106,7 +107,12 @@ export function Form(props: FormProps): ComponentChildren {
         ),
         h(
           'button',
-          { class: isDangerous ? 'main dangerous' : 'main', 'aria-disabled': isBusy },
+          {
+            class: isDangerous ? 'main dangerous' : 'main',
+            'aria-disabled': isBusy,
+            // The second half of a double click would confirm a warning that nobody has read.
+            onClick: (event) => event.detail > 1 && event.preventDefault(),
+          },
           button,
         ),
       ),
@@ -152,11 +158,14 @@ function useSubmit({ title, fields, send, close }: FormProps, { key, values, onR
   const clearError = (name: string): void =>
     setErrors(Object.fromEntries(Object.entries(errors).filter(([field]) => field !== name)))
   const [isBusy, setBusy] = useState(false)
+  const isOpen = useRef(true)
+  useEffect(() => () => void (isOpen.current = false), [])
   const attempt = async (): Promise<void> => {
     try {
       await runAction({ key, name: title, input: values, act: (id) => send(values, id) })
       close()
     } catch (error) {
+      if (!isOpen.current) return notify(`${title}: ${failureText(error)}`, true)
       if (error instanceof ApiError) onRefusal(error)
       refuse(assignErrorsToFields(error, fields))
     }

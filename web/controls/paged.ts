@@ -8,7 +8,7 @@ import { errorAlert, loading } from './controls.ts'
 import { count } from '../text/format.ts'
 import { useLive } from '../api/live.ts'
 import type { Message } from '../messages.ts'
-import { go, linkTo, type Route } from '../browser/route.ts'
+import { go, linkTo, parseRoute, type Route } from '../browser/route.ts'
 import { capitalized } from '../text/wording.ts'
 
 interface Page {
@@ -174,6 +174,12 @@ export function searchField(
 ): ComponentChildren {
   const { query } = route
   const list = suggestions && `suggested-${name}`
+  const apply = ({ currentTarget }: Event): void => {
+    const text = (currentTarget as HTMLInputElement).value.trim()
+    // The field also loses the focus when the Back button removes it from the page.
+    const isLeft = parseRoute(location.hash).page !== route.page
+    if (text !== (query[name] ?? '') && !isLeft) changeFilter(route, { [name]: text })
+  }
   const input = h('input', {
     // The input is uncontrolled, so that a poll does not overwrite what the user is typing.
     ref: (element: HTMLInputElement | null) => showQuery(element, query[name] ?? ''),
@@ -181,9 +187,10 @@ export function searchField(
     list,
     placeholder: capitalized(label),
     'aria-label': label,
-    onChange: ({ currentTarget }) => changeFilter(route, { [name]: currentTarget.value.trim() }),
-    // The field's own button for clearing it fires no `change`.
-    onInput: ({ currentTarget }) => currentTarget.value || changeFilter(route, { [name]: '' }),
+    onChange: apply,
+    // There is no `change` if the field's own button clears it, or if its old text is typed again.
+    onInput: (event) => event.currentTarget.value || apply(event),
+    onBlur: apply,
   })
   // Remove any example from the end of the label, as in "Actor: key/deploy".
   const shortLabel = capitalized(label.replace(/[:,].*/, ''))

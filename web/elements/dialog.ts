@@ -18,6 +18,8 @@ export function Dialog(props: {
   const questionId = useId()
   const [opener] = useState(document.activeElement)
   useLayoutEffect(() => {
+    // The dialog's menu may have been closed while its action was counting, and would hide it.
+    element.current?.closest('details')?.setAttribute('open', '')
     element.current?.showModal()
     // By default the browser focuses the first control, even a read-only field or a copy button.
     element.current?.querySelector<HTMLElement>(firstControl)?.focus({ preventScroll: true })

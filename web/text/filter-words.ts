@@ -14,9 +14,9 @@ const names: Readonly<Record<string, string>> = {
   failures: 'failures in a row at least',
 }
 
-export function describeFilter(namespace: string, { all: _, ...options }: CommandOptions): string {
+export function describeFilter(namespace: string, options: CommandOptions): string {
   const terms = Object.entries(options).flatMap(([option, value]) => {
-    if (!value) return []
+    if (!value || option === 'all') return []
     const name = names[option] ?? option.replace(/-|(?=[A-Z])/g, ' ').toLowerCase()
     const text = String(value)
     return `${name} ${/From$|Until$/.test(option) ? dateTime(text) : text}`

@@ -97,4 +97,11 @@ async function linkedFilters({ page, namespace }: SharedDashboard): Promise<void
   await checkPage(page, 'linked-filters')
   await page.getByLabel('Host or handler').fill('')
   await page.waitForURL(/failures\?id=due-$/)
+  await page.getByLabel('Labels: team=mail').fill('a=b')
+  await page.keyboard.press('Tab')
+  // The browser sees no change if a field is emptied and gets its old text back.
+  await page.getByLabel('Labels: team=mail').fill('')
+  await page.keyboard.type('a=b')
+  await page.keyboard.press('Tab')
+  await page.waitForURL(/labels=a%3Db/)
 }

@@ -7,7 +7,7 @@ import type { Locator, Page } from 'playwright-core'
 import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { expectOutage } from './tab.ts'
 import { type Sample, seed } from './sample-data.ts'
-import { press } from './forms.ts'
+import { press, saveDespiteWarnings } from './forms.ts'
 import {
   assertAccessible,
   type DashboardFixture,
@@ -193,7 +193,7 @@ async function leaderDies({ page, client, cluster, receiver }: QuestionsFixture)
   await page.getByLabel('When').fill('0 0 1 7 *')
 
   await cluster.process(leader).kill()
-  await press(page, 'Save')
+  await saveDespiteWarnings(page)
   await page.getByText('Schedule nightly-backup saved.').waitFor()
   assert.deepEqual((await client.getSchedule('nightly-backup')).cron, ['0 0 1 7 *'])
   await visit('operations')

@@ -52,3 +52,11 @@ export async function submit(page: Page, notice: string | RegExp): Promise<void>
 
 export const awaitAlert = (within: Page | Locator, text: string | RegExp): Promise<void> =>
   within.getByRole('alert').filter({ hasText: text }).first().waitFor()
+
+/** Saves a form whose dry run may warn. For a schedule's new times, that depends on the hour. */
+export async function saveDespiteWarnings(page: Page): Promise<void> {
+  await press(page, 'Save')
+  const warning = page.getByText('Press the button again')
+  await warning.or(page.locator('body:not(:has(dialog))')).waitFor()
+  if (await warning.isVisible()) await press(page, 'Save')
+}

@@ -129,6 +129,14 @@ async function compensatedJob({ page, client }: DashboardFixture): Promise<void>
   await form.getByRole('button', { name: /^Retry/ }).click()
   await form.waitFor({ state: 'hidden' })
   assert.equal((await client.getTask('refunded')).redriveCount, 1)
+  await client.waitTask('refunded')
+  await page.getByRole('button', { name: 'Retry refunded' }).click()
+  await form.getByRole('button', { name: 'Retry refunded' }).click()
+  await form.getByText(/^Refused: .*refunded is not run again/).waitFor()
+  assert.equal((await client.getTask('refunded')).redriveCount, 1)
+  await saveScreenshots(page, 'retry-refused')
+  await form.getByRole('button', { name: 'Retry anyway' }).click()
+  await page.getByText('Retrying refunded.').waitFor()
 }
 
 async function run(shown: DashboardFixture): Promise<void> {

@@ -141,7 +141,8 @@ async function lostAnswer(all: Setting): Promise<void> {
   await page.route(
     (url) => url.pathname.endsWith('/queues/reports'),
     async (route) => {
-      if (route.request().method() !== 'PATCH') return await route.fallback()
+      // Reads and the dry run have no request id.
+      if (!route.request().postData()?.includes('requestId')) return await route.fallback()
       await route.fetch()
       await route.abort()
     },

@@ -10,7 +10,7 @@ import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { actionSteps } from './action-steps.ts'
 import { type FormScene, formSteps } from './form-steps.ts'
 import { browserSettings, closeAfterTest, expectOutage, open, openTab } from './tab.ts'
-import { press } from './forms.ts'
+import { press, saveDespiteWarnings } from './forms.ts'
 import {
   assertAccessible,
   checkPage,
@@ -329,7 +329,7 @@ async function edit(shown: DashboardFixture): Promise<void> {
     await dialogOf(page).getByLabel(label, { exact: true }).fill(text)
   }
   await runShownCommand(shown, (await shownCommand(page)).replace('by-form', 'by-command'))
-  await press(page, 'Save')
+  await saveDespiteWarnings(page)
   await page.getByText('every day at 04:05').first().waitFor()
   await page.getByText('Schedule by-form saved.').waitFor()
   assert.deepEqual(await definitionOf(shown, 'by-form'), await definitionOf(shown, 'by-command'))

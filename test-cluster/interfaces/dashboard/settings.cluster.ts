@@ -232,6 +232,8 @@ async function calendars(all: Setting): Promise<void> {
   await form.getByText('--ics calendar.ics').waitFor({ state: 'detached' })
   await upload(holidays)
   await form.getByLabel('Skip events containing').fill('observance')
+  await button(form, 'Save').click()
+  await awaitAlert(form, /has no event with "observance"/)
   await submit(page, 'Saved calendar closed.')
   const warning = page.locator('.notice.warn', { hasText: 'has no event with "observance"' })
   await warning.getByRole('button', { name: 'Dismiss' }).click()

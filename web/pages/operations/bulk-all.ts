@@ -22,7 +22,8 @@ import { describeEnd, formatNotes } from './operation-words.ts'
 import { rerun } from './policy-kinds.ts'
 import { watchOperation } from './progress.ts'
 
-const undoNote = ' Undoing it needs "schedctl op undo" and, for a delete, continuous backup.'
+const describeUndo = (kind: FilterKind): string =>
+  ` Undoing it needs "schedctl op undo"${kind === cancel ? '' : ' and continuous backup'}.`
 
 interface BulkProps extends ButtonLook {
   readonly route: Route
@@ -101,7 +102,7 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
 }
 
 const hasForcible = ({ notes = [] }: Message<'Operation'>): boolean =>
-  notes.some(({ code = '' }) => /^(?:COMPENSATED|OUTCOME_FORGOTTEN)/.test(code))
+  notes.some(({ code = '' }) => /^(?:COMPENSATED|OUTCOME_FORGOTTEN|CALL_CANCELLED)/.test(code))
 
 /**
  * Asks a dry run what a retry leaves out. Its count is no bound, because the form can change that.
@@ -218,11 +219,11 @@ function buildConfirmationForm(
     button: `${verb} ${many.toLowerCase()}`,
     intro: [
       subject && [h('strong', null, subject), h('br', null)],
-      `${many} will be ${done}.${isDangerous ? undoNote : ''}`,
+      h('p', null, h('strong', null, describeFilter(namespace, toTaskFilterOptions(filter)))),
+      `${many} will be ${done}.${isDangerous ? describeUndo(kind) : ''}`,
       kind.groupNote && ` ${kind.groupNote}`,
       kind.all.note && ` ${kind.all.note}`,
       found.notes?.map((note) => ` ${note}`),
-      h('p', null, describeFilter(namespace, toTaskFilterOptions(filter))),
     ],
     isDangerous,
     fields: [
