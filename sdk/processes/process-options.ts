@@ -32,7 +32,8 @@ export interface ProcessOptions {
   readonly maxMemory?: string
   /**
    * The path or file URL of the script that job processes run, which has to call `work()` on this
-   * application. `start()` requires it. For `work()` it defaults to the program's own script.
+   * application. `start()` requires it, and so does a worker of `node:cluster`. Otherwise it
+   * defaults to the program's own script.
    */
   readonly entry?: string | URL
 }
@@ -100,6 +101,10 @@ const evalFlag = /^(-e|-p|-pe|--eval|--print|--input-type)(=|$)/
 function findEntry({ entry }: ProcessOptions): string {
   if (entry === undefined) {
     const [, script = '-'] = process.argv
+    if (process.getBuiltinModule('node:cluster').isWorker) {
+      const why = 'is required under node:cluster, or each job process would act as a primary'
+      throw invalidArgument('entry', `${why}: give a script that calls work(), and never forks`)
+    }
     if (script !== '-' && !process.execArgv.some((one) => evalFlag.test(one))) return script
     throw invalidArgument('entry', 'is required, because this program has no script to run again')
   }

@@ -27,5 +27,5 @@ if (way === 'late') {
   if (way === 'thread') void new Worker(import.meta.filename, { argv: [way] })
   else cluster.fork().on('exit', (code) => process.exit(code))
 } else {
-  await app.work({ processes: 1, ...(way === 'thread' && { entry: import.meta.url }) })
+  await app.work({ processes: 1, ...(way !== 'cluster' && { entry: import.meta.url }) })
 }

@@ -236,7 +236,8 @@ const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
 
 async function checkForking(trial: Trial): Promise<void> {
   const refusals = {
-    cluster: /a job process called cluster\.fork\(\)/,
+    cluster: /entry.* is required under node:cluster/,
+    entry: /a job process called cluster\.fork\(\)/,
     thread: /processes.* would multiply/,
   }
   for (const [way, refusal] of Object.entries(refusals)) {
