@@ -3,6 +3,9 @@
 //
 // A reviver or replacer makes JSON several times slower, so only a value that needs one gets one.
 
+// A program that compiles this file may have an older `lib`, without `JSON.rawJSON`.
+/// <reference lib="es2026.json" />
+
 const isLarge = (value: unknown): value is number =>
   typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
 
@@ -40,20 +43,18 @@ export function parseLargeIntegers(
 }
 
 /**
- * Parses JSON for a user's code. An integer becomes a bigint only if a number neither holds it
- * exactly nor prints the same digits, so whatever was sent as a number arrives as one.
+ * Parses JSON for a user's code. An integer becomes a bigint if a number would print other digits,
+ * even if it holds the integer exactly: 2^60 prints as 1152921504606847000, which is another id.
+ * Whatever JavaScript has sent as a number therefore arrives as one.
  */
-export const parseExactJson = (text: string): unknown => parseLargeIntegers(text, toNumberOrBigint)
-
-function toNumberOrBigint(digits: string, rounded: number): number | bigint {
-  const exact = BigInt(digits)
-  const isHeld = Number.isFinite(rounded) && BigInt(rounded) === exact
-  return isHeld || String(rounded) === digits ? rounded : exact
-}
+export const parseExactJson = (text: string): unknown =>
+  parseLargeIntegers(text, (digits, rounded) =>
+    String(rounded) === digits ? rounded : BigInt(digits),
+  )
 
 /**
- * Parses JSON that will only be written again. `parseExactJson` would not do: a number holds 2^60
- * exactly, but prints other digits.
+ * Parses JSON that will only be written again. It makes no bigint, which an application's own
+ * `BigInt.prototype.toJSON` would turn into text.
  */
 export const parseJsonToForward = (text: string): unknown =>
   parseLargeIntegers(text, (digits) => JSON.rawJSON(digits))

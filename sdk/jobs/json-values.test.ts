@@ -78,11 +78,12 @@ test('a Date that the schema also takes as text is sent as its text, and reporte
   }
 })
 
-test('an integer becomes a bigint only if a number would change it', async () => {
+test('an integer becomes a bigint only if a number would print other digits', async () => {
   const json =
-    '[1234567890123456789,-9007199254740993,9007199254740992,1234567890123456800,1e30,0.30000000000000004,"12345678901234567890"]'
+    '[1234567890123456789,1152921504606846976,-9007199254740993,9007199254740992,1234567890123456800,1e30,0.30000000000000004,"12345678901234567890"]'
   const value = [
     1234567890123456789n,
+    2n ** 60n,
     -9007199254740993n,
     2 ** 53,
     Number('1234567890123456800'),

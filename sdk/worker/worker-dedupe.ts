@@ -1,6 +1,6 @@
 // Idempotent worker handlers, built on the dedupe stores of the webhook receiver.
 
-import { parseLargeIntegers, stringifyExactJson } from '../../proto/read/exact-json.ts'
+import { parseExactJson, stringifyExactJson } from '../../proto/read/exact-json.ts'
 import {
   asBinary,
   encodeResult,
@@ -145,10 +145,7 @@ async function serializeResult(result: unknown, createdMs: number | undefined): 
 }
 
 function parseStoredResult(text: string): unknown {
-  // The result is written again, so a number may stand only for the digits that it prints.
-  const keepDigits = (digits: string, rounded: number): number | bigint =>
-    String(rounded) === digits ? rounded : BigInt(digits)
-  const { value, base64, omitted } = parseLargeIntegers(text, keepDigits) as Stored
+  const { value, base64, omitted } = parseExactJson(text) as Stored
   if (omitted !== undefined) return new OmittedResult(omitted)
   return base64 === undefined ? value : Buffer.from(base64, 'base64')
 }

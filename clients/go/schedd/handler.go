@@ -77,7 +77,8 @@ func (j *Job) hasMadeWay(err error) bool {
 }
 
 // JSONHandler decodes the payload for a handler. If it cannot be decoded, the task fails
-// permanently. In an interface, an integer that a float64 would round becomes a json.Number.
+// permanently. In an interface, an integer that a float64 would print with other digits becomes a
+// json.Number.
 func JSONHandler[Payload any](handle func(context.Context, *Job, Payload) (any, error)) Handler {
 	return func(ctx context.Context, job *Job) (any, error) {
 		var payload Payload

@@ -14,8 +14,8 @@ import (
 // largeDigitsMin is the length of the shortest integer that a float64 may round.
 const largeDigitsMin = 16
 
-// UnmarshalKeepingIntegers is like json.Unmarshal, but an integer that a float64 would round becomes
-// a [json.Number] in an interface. All other numbers there are a float64, as usual.
+// UnmarshalKeepingIntegers is like json.Unmarshal, but an integer that a float64 would print with
+// other digits becomes a [json.Number] in an interface. All other numbers there are a float64.
 func UnmarshalKeepingIntegers(data []byte, into any) error {
 	if !hasLongDigits(data) {
 		return json.Unmarshal(data, into)
@@ -41,9 +41,10 @@ var keepIntegers = jsonv2.WithUnmarshalers(jsonv2.UnmarshalFromFunc(func(decoder
 	return err
 }))
 
-// isRounded reports whether a number neither holds an integer exactly nor prints the same digits.
+// isRounded reports whether a number would print other digits. Holding the integer exactly is not
+// enough: 2^60 prints as 1152921504606847000, which is another id.
 func isRounded(number float64, digits string) bool {
-	return strconv.FormatFloat(number, 'f', 0, 64) != digits && strconv.FormatFloat(number, 'f', -1, 64) != digits
+	return strconv.FormatFloat(number, 'f', -1, 64) != digits
 }
 
 func hasLongDigits(data []byte) bool {
