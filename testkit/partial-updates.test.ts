@@ -244,7 +244,7 @@ test("the Node client's updates keep the other fields of a policy, and {} resets
   await queues.create({ queueId: 'q', limit: { perSecond: 5, concurrency: 3 } })
   const { limit } = await queues.update('q', { limit: { perSecond: 9 } })
   assert.partialDeepStrictEqual(limit, { perSecond: 9, concurrency: 3 })
-  assert.equal((await queues.update('q', { limit: {} })).limit?.concurrency ?? Infinity, Infinity)
+  assert.ok(!(await queues.update('q', { limit: {} })).limit?.concurrency)
   await namespaces.create('n', { quotas: { maxQueues: 9, maxSchedules: 8 } })
   const { quotas } = await namespaces.update('n', { quotas: { maxQueues: 7 } })
   assert.partialDeepStrictEqual(quotas, { maxQueues: 7, maxSchedules: 8 })

@@ -23,6 +23,7 @@ test('Node refuses a zero wherever it would mean more than none', async () => {
     client.rerunTask('a', { retry: { maxAttempts: 0 } }),
     queues.update('limited', { keyLimit: { perSecond: 0 } }),
     queues.update('limited', { limit: { ...limit, concurrency: 0 } }),
+    queues.update('limited', { limit: { ...limit, perSecond: 5, concurrency: 0 } }),
     queues.limitKey('limited', 'a', { concurrency: 0 }),
     queues.purge('limited', { maxAffected: 0 }),
     queues.redriveAll({}, { perSecond: 0 }),
@@ -40,8 +41,10 @@ test('Node refuses a zero wherever it would mean more than none', async () => {
 
 test('a limit that was read restores itself, also through JSON, and Infinity removes one', async () => {
   const { limit = {} } = await queues.create({ queueId: 'saved', limit: { concurrency: 2 } })
-  assert.deepEqual(limit, { perSecond: Infinity, burst: 0, concurrency: 2 })
-  for (const saved of [limit, throughJson(limit), { perSecond: Infinity }]) {
+  assert.ok(limit.perSecond === 0)
+  assert.deepEqual(throughJson(limit), { perSecond: 0, burst: 0, concurrency: 2 })
+  const { perSecond } = limit
+  for (const saved of [limit, throughJson(limit), { perSecond }, { perSecond: Infinity }]) {
     await queues.update('saved', { limit: { perSecond: 1 } })
     assert.deepEqual((await queues.update('saved', { limit: saved })).limit, limit)
   }
@@ -57,7 +60,7 @@ test('policies, quotas and resources that were read can be written back', async 
   const { scheduleId, maxRuns, maxConcurrentRuns, catchup } = await schedules.create(daily)
   await schedules.update(scheduleId, { maxRuns: 3 })
   const restored = await schedules.update(scheduleId, { maxRuns, maxConcurrentRuns, catchup })
-  assert.deepEqual([restored.maxRuns, restored.remainingRuns], [Infinity, Infinity])
+  assert.ok(restored.maxRuns === 0 && restored.remainingRuns === 0)
 
   const { quotas } = await namespaces.get('default')
   await namespaces.update('default', { quotas: { ...quotas, maxQueues: 50 } })

@@ -34,11 +34,11 @@ const byState: Rule = {
   check: 'elsewhere',
   output: { code: 'agesOf(VALUE)' },
 }
-/** A limit that is `Infinity` in the SDK where it is 0 in the API (sdk/base/zero-limits.ts). */
+/** A limit whose 0 is refused, unless it comes from a result (sdk/base/zero-limits.ts). */
 const limit = (name: string, check: string, doc: string): Rule => ({
   name,
   check,
-  doc: `${doc} \`Infinity\` means no limit, and 0 is refused.`,
+  doc: `${doc} For no limit, give \`Infinity\`. It reads back as a zero, and any other 0 is refused.`,
   input: { code: 'wireLimit(VALUE)' },
   output: { code: 'limitOf(VALUE)' },
 })
@@ -216,10 +216,6 @@ const schedules: Readonly<Record<string, View>> = {
         'runLimit',
         'Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.',
       ),
-      remainingRuns: {
-        doc: 'The runs that are left until `max_runs`, or `Infinity` without that limit.',
-        code: 'Number(wire.maxRuns) === 0 ? Infinity : Number(VALUE)',
-      },
       catchup: { always: true, input: { code: "catchupPolicyToWire(VALUE ?? {}, 'catchup')" } },
       jitter: { ...flat, as: 'ScheduleJitter' },
       pausePolicy: flat,
@@ -352,6 +348,7 @@ const queues: Readonly<Record<string, View>> = {
   RateLimit: {
     input: 'Limit',
     output: 'Limit',
+    checkedBy: 'withLimits',
     hasPaths: true,
     fields: {
       maxDispatchesPerSecond: limit(
@@ -360,7 +357,7 @@ const queues: Readonly<Record<string, View>> = {
         `How many attempts may start per second, up to 1,000,000. Fractions are stored with three
         decimal places, so 0.5 starts one attempt every two seconds.`,
       ),
-      maxBurstSize: 'burst',
+      maxBurstSize: { name: 'burst', output: { code: 'limitOf(VALUE)' } },
       maxConcurrentDispatches: limit(
         'concurrency',
         'concurrencyLimit',

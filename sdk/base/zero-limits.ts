@@ -12,22 +12,28 @@ const refuseZero =
     check(value, field)
   }
 
-/** Also accepts null, since JSON stores the `Infinity` of a limit that was read as null. */
+/**
+ * What a result has in place of a limit that is not set. It compares, calculates and serializes as
+ * 0, yet can be told from a caller's 0, also after `{ ...limit, concurrency: workerCount }`.
+ */
+const unsetLimit = -0
+
+const isUnset = (value: unknown): boolean => Object.is(value, unsetLimit)
+
 const orUnlimited =
   (check: Check): Check =>
   (value, field) => {
-    if (value !== Infinity && value !== null) check(value, field)
+    if (value !== Infinity && !isUnset(value)) check(value, field)
   }
 
 const pauseAdvice = 'to stop tasks, pause the queue or the key; for no limit, give Infinity'
 const attemptsAdvice = 'give 1 for no retries, or -1 with a maximum age for no limit'
 const quotaAdvice = "to stop tasks, pause their queues; quotas: {} restores the operator's defaults"
 
-export const rateLimit: Check = refuseZero(orUnlimited(number), pauseAdvice)
-export const concurrencyLimit: Check = refuseZero(orUnlimited(whole), pauseAdvice)
-export const runLimit: Check = refuseZero(
-  orUnlimited(whole),
-  'to stop the runs, pause the schedule; for no limit, give Infinity',
+export const rateLimit: Check = orUnlimited(number)
+export const concurrencyLimit: Check = orUnlimited(whole)
+export const runLimit: Check = orUnlimited(
+  refuseZero(whole, 'to stop the runs, pause the schedule; for no limit, give Infinity'),
 )
 export const concurrentRuns: Check = refuseZero(whole, 'give 1 or more, or pause the schedule')
 export const catchupRuns: Check = refuseZero(whole, 'to run none, give the mode that skips them')
@@ -35,10 +41,27 @@ export const attemptCount: Check = refuseZero(whole, attemptsAdvice)
 export const bulkRate: Check = refuseZero(number, 'give more, or leave it out for the default')
 export const bulkBound: Check = refuseZero(whole, 'to change nothing, give dryRun: true')
 
-export const limitOf = (wire: number | string): number => Number(wire) || Infinity
+export const limitOf = (wire: number | string): number => Number(wire) || unsetLimit
 
 export const wireLimit = (limit: number | undefined): number =>
-  limit === Infinity ? 0 : (limit ?? 0)
+  limit === Infinity ? 0 : limit || 0
+
+/**
+ * Refuses a rate or a concurrency of 0. JSON turns `unsetLimit` into a plain 0, so a limit that has
+ * all three fields and no `unsetLimit` is taken for a saved copy of a result.
+ */
+export function withLimits(check: Check): Check {
+  const checkLimit: Check = (value, field) => {
+    check(value, field)
+    const limit = value as Readonly<Record<string, unknown>>
+    const parts = [limit['perSecond'], limit['burst'], limit['concurrency']]
+    if (parts.every((part) => part !== undefined && !isUnset(part))) return
+    const zero = ['perSecond', 'concurrency'].find((name) => Object.is(limit[name], 0))
+    if (zero !== undefined)
+      throw invalidArgument(`${field}.${zero}`, `must not be 0: ${pauseAdvice}`)
+  }
+  return Object.assign(checkLimit, { fields: check.fields })
+}
 
 /**
  * Refuses a zero in the `limits` of a policy whose unset fields are inherited. No other number

@@ -21,6 +21,7 @@ import {
   rateLimit,
   runLimit,
   withAttempts,
+  withLimits,
 } from '../base/zero-limits.ts'
 import type {
   CalendarUse,
@@ -323,11 +324,13 @@ export const checkScheduleSettings: Check = shape<ScheduleSettings>({
   retentionMsByState: elsewhere,
 })
 
-export const checkLimit: Check = shape<Limit>({
-  perSecond: rateLimit,
-  burst: whole,
-  concurrency: concurrencyLimit,
-})
+export const checkLimit: Check = withLimits(
+  shape<Limit>({
+    perSecond: rateLimit,
+    burst: whole,
+    concurrency: concurrencyLimit,
+  }),
+)
 
 export const checkRetention: Check = shape<Retention>({
   maxAgeMs: elsewhere,

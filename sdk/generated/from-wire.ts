@@ -711,7 +711,7 @@ export function scheduleFieldsOf(wire: MessageOutputs['Schedule']): ScheduleFiel
     lastNominalTime: dateOf(wire.lastNominalTime),
     lastTaskId: wire.lastTaskId || undefined,
     lastTaskState: optionalName('TASK_STATE_', wire.lastTaskState),
-    remainingRuns: Number(wire.maxRuns) === 0 ? Infinity : Number(wire.remainingRuns),
+    remainingRuns: Number(wire.remainingRuns),
     runningTaskIds: wire.runningTaskIds,
     stats: scheduleStatsOf(wire.stats ?? unset('ScheduleStats')),
     tzdataVersion: wire.tzdataVersion,
@@ -744,7 +744,7 @@ export function scheduleExplanationOf(
 export function rateLimitOf(wire: MessageOutputs['RateLimit']): Limit {
   return {
     perSecond: limitOf(wire.maxDispatchesPerSecond),
-    burst: wire.maxBurstSize,
+    burst: limitOf(wire.maxBurstSize),
     concurrency: limitOf(wire.maxConcurrentDispatches),
   }
 }

@@ -695,8 +695,8 @@ export interface ScheduleSettings
    */
   readonly catchup?: Catchup
   /**
-   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.
-   * `Infinity` means no limit, and 0 is refused.
+   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. For
+   * no limit, give `Infinity`. It reads back as a zero, and any other 0 is refused.
    */
   readonly maxRuns?: number
   /**
@@ -729,8 +729,8 @@ export interface ScheduleInput extends ScheduleSettings {
 export interface Limit {
   /**
    * How many attempts may start per second, up to 1,000,000. Fractions are stored with three
-   * decimal places, so 0.5 starts one attempt every two seconds. `Infinity` means no limit, and 0
-   * is refused.
+   * decimal places, so 0.5 starts one attempt every two seconds. For no limit, give `Infinity`. It
+   * reads back as a zero, and any other 0 is refused.
    */
   readonly perSecond?: number
   /**
@@ -739,8 +739,8 @@ export interface Limit {
    */
   readonly burst?: number
   /**
-   * The maximum number of attempts in flight at the same time. `Infinity` means no limit, and 0 is
-   * refused.
+   * The maximum number of attempts in flight at the same time. For no limit, give `Infinity`. It
+   * reads back as a zero, and any other 0 is refused.
    */
   readonly concurrency?: number
 }
@@ -2737,8 +2737,8 @@ export interface ScheduleFields
    */
   readonly catchup: CatchupPolicy
   /**
-   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.
-   * `Infinity` means no limit, and 0 is refused.
+   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. For
+   * no limit, give `Infinity`. It reads back as a zero, and any other 0 is refused.
    */
   readonly maxRuns: number
   /**
@@ -2771,7 +2771,7 @@ export interface ScheduleFields
   readonly lastTaskId: string | undefined
   /** The state of the newest occurrence's task. */
   readonly lastTaskState: TaskState | undefined
-  /** The runs that are left until `maxRuns`, or `Infinity` without that limit. */
+  /** Runs left until `maxRuns`; 0 without a bound. */
   readonly remainingRuns: number
   /** Tasks not terminal yet, at most 100. Only the FULL view includes this. */
   readonly runningTaskIds: readonly string[]

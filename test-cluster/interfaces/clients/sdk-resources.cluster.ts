@@ -22,7 +22,7 @@ const settings: QueueSettings = {
   description: 'mail',
   labels: { team: 'shop' },
   limit: { perSecond: 0.5, burst: 3, concurrency: 7 },
-  keyLimit: { perSecond: Infinity, burst: 0, concurrency: 1 },
+  keyLimit: { perSecond: -0, burst: -0, concurrency: 1 },
   retry: { maxAttempts: 4, minBackoffMs: 1_500 },
   attemptTimeoutMs: 12_000,
   startDeadlineMs: 3_600_000,
@@ -91,7 +91,7 @@ const checks: Readonly<Record<string, (client: SchedulerClient) => Promise<void>
       return readyCount === 3 || `${readyCount} are`
     })
     const limited = await queues.limitKey('busy', 'a', { concurrency: 2 })
-    assert.deepEqual(limited.limit, { perSecond: Infinity, burst: 0, concurrency: 2 })
+    assert.deepEqual(limited.limit, { perSecond: -0, burst: -0, concurrency: 2 })
     assert.equal((await queues.pauseKey('busy', 'a', { reason: 'x' })).pause?.reason, 'x')
     const keys = await listOf(queues.keys('busy'))
     assert.deepEqual(
