@@ -106,7 +106,6 @@ import {
 import { checkOptions, onlyNames, toggle } from './base/option-names.ts'
 import { elsewhere } from './base/shape.ts'
 import {
-  callFields,
   changeFields,
   listTasksFields,
   namespaceFields,
@@ -204,14 +203,14 @@ export class SchedulerClient {
    * The task that it returns has no payload, metadata or headers; `getTask` has them.
    */
   async createTask(input: TaskInput, options?: CallOptions): Promise<Task> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     const { task } = await tracedCreate(input, (trace) => this.create(input, true, options, trace))
     return taskOf(answered(task, 'CreateTask'))
   }
 
   /** Like `createTask`, but does not return the task: the cheapest way to create one. */
   async submitTask(input: TaskInput, options?: CallOptions): Promise<SubmittedTask> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     const { taskId, existing } = await tracedCreate(input, (trace) =>
       this.create(input, false, options, trace),
     )
@@ -241,7 +240,7 @@ export class SchedulerClient {
       requestIds: elsewhere,
       waitForQuota: toggle,
       waitForThrottle: toggle,
-      ...callFields,
+      ...this.calls.callFields,
     })
     const budget = this.calls.budget(options)
     const { requestIds, returnTasks = false, waitForQuota = true } = options
@@ -550,12 +549,12 @@ export class SchedulerClient {
   }
 
   async clusterStatus(options: CallOptions = {}): Promise<ClusterStatus> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     return toClusterStatus(await this.calls.call('GetClusterStatus', {}, options))
   }
 
   async shardMap(options: CallOptions = {}): Promise<ShardMap> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     return toShardMap(await this.calls.call('GetShardMap', {}, options))
   }
 
@@ -565,7 +564,7 @@ export class SchedulerClient {
     request: RequestOf<M>,
     options?: CallOptions,
   ): Promise<ResponseOf<M>> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     return (await this.calls.call(method, request, options)) as ResponseOf<M>
   }
 

@@ -3,7 +3,8 @@
 // polling.
 
 import { randomUUID } from 'node:crypto'
-import { refuseOpaqueObject } from '../base/shape.ts'
+import { type Fields, refuseOpaqueObject } from '../base/shape.ts'
+import { buildCallFields } from './call-fields.ts'
 import type { Schedule } from '../../proto/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 import type { NamespaceOptions, ReadOptions } from './client-types.ts'
@@ -22,11 +23,14 @@ export class Calls {
   readonly defaults: ClientSettings
   readonly namespace: string
   readonly cluster: Cluster
+  /** The checks for the options of calls that cannot choose their namespace. */
+  readonly callFields: Fields<CallOptions>
 
   constructor(cluster: Cluster, defaults: ClientSettings) {
     this.cluster = cluster
     this.defaults = defaults
     this.namespace = defaults.namespace
+    this.callFields = buildCallFields(defaults.namespace)
   }
 
   /** The namespace of a request: the caller's choice, or the client's default. */

@@ -25,6 +25,27 @@ test('a worker on a client outside the default namespace must name its own', () 
     assert.ok(new Worker({ client, handlers, namespace }))
 })
 
+test('stop can be the listener of a signal, and refuses a misspelt option', async () => {
+  const worker = new Worker({ endpoints, handlers: { mail: () => undefined } })
+  assert.throws(() => worker.stop({ deadline: 1 } as never), /did you mean deadlineMs/)
+  for (const given of ['SIGTERM', new Event('abort')]) await worker.stop(given as never)
+})
+
+test("options that all calls share may name the client's own namespace", async () => {
+  const client = new SchedulerClient({ endpoints, namespace: 'shop' })
+  client.close()
+  const callAll = (options: { namespace: string; deadlineMs: number }): Promise<unknown>[] => [
+    client.createTask({ worker: { handler: 'a' } }, options),
+    client.queues.create({ queueId: 'a' }, options),
+    client.rules.delete('a', options),
+    client.clusterStatus(options),
+  ]
+  const own = callAll({ namespace: 'shop', deadlineMs: 1_000 })
+  await Promise.all(own.map((call) => assert.rejects(call, { code: 'CLOSED' })))
+  const other = callAll({ namespace: 'other', deadlineMs: 1_000 })
+  await Promise.all(other.map((call) => assert.rejects(call, /namespace: .*a client for it/)))
+})
+
 /** The number of arguments before the options, where `Function.length` does not tell. */
 const argumentCounts: Readonly<Record<string, number>> = {
   createTask: 1,

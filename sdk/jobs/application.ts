@@ -16,7 +16,7 @@ import { pick, withoutUnset } from '../base/wire-values.ts'
 import { type JobProcess, thisJobProcess } from '../processes/job-process.ts'
 import { readProcessSettings } from '../processes/process-options.ts'
 import type { StopOptions, WorkerSettings } from '../worker/worker-types.ts'
-import { checkStopOptions, leaseTtlMsDefault, stopMsDefault, Worker } from '../worker/worker.ts'
+import { leaseTtlMsDefault, readStopOptions, stopMsDefault, Worker } from '../worker/worker.ts'
 import { IdleWatch } from '../worker/idle-watch.ts'
 import type { WorkerHost } from '../worker/worker-host.ts'
 import { newWorkerId } from '../worker/worker-id.ts'
@@ -344,8 +344,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const listPools = () => workers.map((worker) => worker.health)
     const health = options.health && (await serveHealth(options.health, listPools))
     const stopped = new AbortController()
-    const stop = async (own?: StopOptions): Promise<void> => {
-      checkStopOptions(own)
+    const stop = async (given?: StopOptions): Promise<void> => {
+      const own = readStopOptions(given)
       const stopOptions = { ...(deadlineMs === undefined ? {} : { deadlineMs }), ...own }
       const count = countRunning(workers)
       if (count > 0 && !stopped.signal.aborted) log('INFO', describeStop(count, stopOptions))

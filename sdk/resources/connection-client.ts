@@ -10,7 +10,6 @@ import { ResourceCalls } from './resource-calls.ts'
 import { definedKeys, maskOf, msOf } from '../base/wire-values.ts'
 import { checkOptions } from '../base/option-names.ts'
 import { elsewhere } from '../base/shape.ts'
-import { callFields } from '../calls/call-fields.ts'
 import { connectionFields } from '../generated/names.ts'
 
 export interface ConnectionTest {
@@ -30,18 +29,18 @@ export class ConnectionClient {
 
   async create(input: ConnectionInput, options: CallOptions = {}): Promise<BrokerConnection> {
     checkOptions(input, connectionFields)
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     return await this.resource.create(connectionToWire(input), options)
   }
 
   async get(connectionId: string, options: CallOptions = {}): Promise<BrokerConnection> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     return await this.resource.get(connectionId, options)
   }
 
   /** Iterates over all connections, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<BrokerConnection, void, undefined> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     yield* this.resource.all(options)
   }
 
@@ -51,7 +50,7 @@ export class ConnectionClient {
     changes: ConnectionSettings,
     options: CallOptions & { readonly etag?: string } = {},
   ): Promise<BrokerConnection> {
-    checkOptions(options, { etag: elsewhere, ...callFields })
+    checkOptions(options, { etag: elsewhere, ...this.resource.calls.callFields })
     const unknown = definedKeys(changes).find((name) => !(name in connectionPaths))
     if (unknown !== undefined) throw invalidArgument(unknown, 'can not be changed')
     const paths = maskOf(changes, connectionPaths)
@@ -61,7 +60,7 @@ export class ConnectionClient {
 
   /** Deletes a connection. The call fails while a task or a schedule uses it. */
   async delete(connectionId: string, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     await this.resource.deletePlainly(connectionId, options)
   }
 
@@ -70,7 +69,7 @@ export class ConnectionClient {
    * anything.
    */
   async test(connectionId: string, options: CallOptions = {}): Promise<ConnectionTest> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     const request = this.resource.identify(connectionId)
     const answer = await this.resource.calls.call('TestConnection', request, options)
     const { error, duration, serverVersion } = answer

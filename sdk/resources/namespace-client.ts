@@ -22,7 +22,6 @@ import { ResourceCalls } from './resource-calls.ts'
 import { deepMaskOf, maskOf, unset } from '../base/wire-values.ts'
 import { checkOptions, nested, toggle } from '../base/option-names.ts'
 import { elsewhere } from '../base/shape.ts'
-import { callFields } from '../calls/call-fields.ts'
 import { withQuotas } from '../base/zero-limits.ts'
 import { namespaceQuotasFields, retentionPolicyFields } from '../generated/names.ts'
 
@@ -48,7 +47,7 @@ export class NamespaceClient {
   ): Promise<Namespace> {
     const input = typeof first === 'string' ? { ...second, namespace: first } : first
     const options = typeof first === 'string' ? third : (second as CallOptions)
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     if (typeof input.namespace !== 'string') {
       throw invalidArgument('namespace', "is needed: write create({ namespace: 'acme' })")
     }
@@ -56,13 +55,13 @@ export class NamespaceClient {
   }
 
   async get(namespace: string, options: CallOptions = {}): Promise<Namespace> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     return await this.resource.get(namespace, options)
   }
 
   /** Iterates in name order, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<Namespace, void, undefined> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     yield* this.resource.all(options)
   }
 
@@ -72,7 +71,7 @@ export class NamespaceClient {
     changes: NamespaceSettings,
     options: ChangeOptions = {},
   ): Promise<Namespace> {
-    checkOptions(options, { etag: elsewhere, ...callFields })
+    checkOptions(options, { etag: elsewhere, ...this.resource.calls.callFields })
     checkPolicies(changes)
     const parts = { quotas: namespaceQuotasPaths, retention: retentionPolicyPaths }
     const paths = deepMaskOf(changes, namespacePaths, parts)
@@ -84,7 +83,11 @@ export class NamespaceClient {
     namespace: string,
     options: ChangeOptions & { readonly allowMissing?: boolean } = {},
   ): Promise<void> {
-    checkOptions(options, { etag: elsewhere, allowMissing: toggle, ...callFields })
+    checkOptions(options, {
+      etag: elsewhere,
+      allowMissing: toggle,
+      ...this.resource.calls.callFields,
+    })
     await this.resource.delete(namespace, options)
   }
 
@@ -93,7 +96,7 @@ export class NamespaceClient {
     namespace: string,
     options: CallOptions = {},
   ): Promise<{ readonly usage: NamespaceUsage; readonly quotas: NamespaceQuotas }> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     const answer = await this.resource.calls.call('GetNamespaceUsage', { namespace }, options)
     const usage = answered(answer.usage, 'GetNamespaceUsage')
     const quotas = namespaceQuotasOf(answer.quotas ?? unset('NamespaceQuotas'))

@@ -24,7 +24,6 @@ import { ResourceCalls } from './resource-calls.ts'
 import { deepMaskOf, maskOf, msOf } from '../base/wire-values.ts'
 import { checkOptions } from '../base/option-names.ts'
 import { elsewhere } from '../base/shape.ts'
-import { callFields } from '../calls/call-fields.ts'
 import { notificationChannelFields, notificationRuleFields } from '../generated/names.ts'
 
 export interface NotificationChannel extends ChannelFields {
@@ -50,18 +49,18 @@ export class ChannelClient {
 
   async create(input: ChannelInput, options: CallOptions = {}): Promise<NotificationChannel> {
     checkOptions(input, notificationChannelFields)
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     return await this.resource.create(notificationChannelToWire(input), options)
   }
 
   async get(channelId: string, options: CallOptions = {}): Promise<NotificationChannel> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     return await this.resource.get(channelId, options)
   }
 
   /** Iterates over all channels, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<NotificationChannel, void, undefined> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     yield* this.resource.all(options)
   }
 
@@ -75,7 +74,7 @@ export class ChannelClient {
     options: UpdateOptions = {},
   ): Promise<NotificationChannel> {
     checkOptions(changes, notificationChannelFields)
-    checkOptions(options, { etag: elsewhere, ...callFields })
+    checkOptions(options, { etag: elsewhere, ...this.resource.calls.callFields })
     const paths = maskOf(changes, notificationChannelPaths)
     const channel = notificationChannelToWire(changes)
     return await this.resource.update(channelId, paths, channel, options)
@@ -83,13 +82,13 @@ export class ChannelClient {
 
   /** Deletes a channel. The call fails while a rule uses it. */
   async delete(channelId: string, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     await this.resource.deletePlainly(channelId, options)
   }
 
   /** Sends a sample message through the channel, from the node that handles the call. */
   async test(channelId: string, options: CallOptions = {}): Promise<ChannelTest> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     const request = this.resource.identify(channelId)
     const answer = await this.resource.calls.call('TestNotificationChannel', request, options)
     return { error: answer.error?.message, durationMs: msOf(answer.duration) ?? 0 }
@@ -104,18 +103,18 @@ export class RuleClient {
   }
 
   async create(input: RuleInput, options: CallOptions = {}): Promise<ReturnedNotificationRule> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     return await this.resource.create(toWireRule(input), options)
   }
 
   async get(ruleId: string, options: CallOptions = {}): Promise<ReturnedNotificationRule> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     return await this.resource.get(ruleId, options)
   }
 
   /** Iterates over all rules, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<ReturnedNotificationRule, void, undefined> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     yield* this.resource.all(options)
   }
 
@@ -126,7 +125,7 @@ export class RuleClient {
     options: UpdateOptions = {},
   ): Promise<ReturnedNotificationRule> {
     checkOptions(changes, notificationRuleFields)
-    checkOptions(options, { etag: elsewhere, ...callFields })
+    checkOptions(options, { etag: elsewhere, ...this.resource.calls.callFields })
     // The other conditions have only one field.
     const paths = deepMaskOf(changes, notificationRulePaths, {
       failingReceivers: failingReceiversConditionPaths,
@@ -138,7 +137,7 @@ export class RuleClient {
 
   /** Deletes a rule. Its open alerts are closed with a final message. */
   async delete(ruleId: string, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.resource.calls.callFields)
     await this.resource.deletePlainly(ruleId, options)
   }
 }

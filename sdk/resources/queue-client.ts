@@ -48,7 +48,6 @@ import { toWirePolicy } from '../tasks/policy-change.ts'
 import { deepMaskOf, pageOf, wireEnums, wireTime } from '../base/wire-values.ts'
 import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
 import {
-  callFields,
   changeFields,
   namespaceFields,
   pageFields,
@@ -66,7 +65,7 @@ export class QueueClient {
   }
 
   async create(input: QueueInput, options: CallOptions = {}): Promise<Queue> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     const { queueId, namespace = this.calls.namespace, ...settings } = input
     const queue = { ...toWireQueue(settings).queue, queueId, namespace }
     return queueOf(await this.calls.fetch('CreateQueue', 'queue', { queue }, options))

@@ -72,7 +72,6 @@ import {
 import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
 import { bulkBound, bulkRate } from '../base/zero-limits.ts'
 import {
-  callFields,
   changeFields,
   namespaceFields,
   overrideFields,
@@ -109,7 +108,7 @@ export class ScheduleClient {
     input: ScheduleInput,
     options: CallOptions & { readonly allowExisting?: boolean } = {},
   ): Promise<Schedule> {
-    checkOptions(options, { allowExisting: toggle, ...callFields })
+    checkOptions(options, { allowExisting: toggle, ...this.calls.callFields })
     const requestId = options.requestId ?? newRequestId()
     const wire = wireScheduleOf(input, requestId)
     const schedule = { ...wire, namespace: wire.namespace || this.calls.namespace }
@@ -131,7 +130,7 @@ export class ScheduleClient {
     inputs: readonly ScheduleInput[],
     options: CallOptions & { readonly allowExisting?: boolean } = {},
   ): Promise<ScheduleBatchResult[]> {
-    checkOptions(options, { allowExisting: toggle, ...callFields })
+    checkOptions(options, { allowExisting: toggle, ...this.calls.callFields })
     const allowExisting = options.allowExisting === true
     const group = newRequestId()
     const results: ScheduleBatchResult[] = []
@@ -234,7 +233,7 @@ export class ScheduleClient {
     input: ScheduleInput & { readonly scheduleId: string },
     options: CallOptions & Pick<UpdateScheduleOptions, 'updatePendingTasks'> = {},
   ): Promise<Schedule> {
-    checkOptions(options, { updatePendingTasks: toggle, ...callFields })
+    checkOptions(options, { updatePendingTasks: toggle, ...this.calls.callFields })
     const wire = wireScheduleOf(input)
     if (!input.scheduleId) throw invalidArgument('scheduleId', 'is required: name the schedule')
     const request = {

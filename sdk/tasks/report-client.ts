@@ -6,7 +6,6 @@ import type { Payload } from '../base/field-codecs.ts'
 import type { CallOptions } from '../calls/options.ts'
 import { msOf, wireDuration } from '../base/wire-values.ts'
 import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
-import { callFields } from '../calls/call-fields.ts'
 
 export interface ReportedFailure {
   /** A human-readable description of the failure. */
@@ -34,7 +33,7 @@ export class ReportClient {
 
   /** Reports success. `result` is stored with the task, truncated to 64 KiB. */
   async complete(token: string, result?: Payload, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     const request = { report: { reportToken: token }, completed: await encodeResult(result) }
     await this.calls.call('CompleteTask', request, options)
   }
@@ -49,7 +48,7 @@ export class ReportClient {
       ...onlyNames('message', 'errorType', 'retryAfterMs'),
       permanent: toggle,
     })
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     const { message = '', errorType = '', permanent = false } = failure
     const retryAfter = wireDuration(failure.retryAfterMs, 'retryAfterMs')
     const failed = { message, errorType, permanent, retryAfter }
@@ -66,7 +65,7 @@ export class ReportClient {
     options: CallOptions = {},
   ): Promise<{ readonly isCancelled: boolean; readonly withinMs: number }> {
     checkOptions(heartbeat, onlyNames('withinMs', 'progress'))
-    checkOptions(options, callFields)
+    checkOptions(options, this.calls.callFields)
     const request = {
       report: { reportToken: token },
       progress: heartbeat.progress === undefined ? null : { progress: heartbeat.progress },

@@ -190,8 +190,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** Shuts down gracefully: takes no new tasks, and waits for running ones until the deadline. */
   stop(options: StopOptions = {}): Promise<void> {
-    checkStopOptions(options)
-    this.stopping ??= this.drain(options.deadlineMs ?? stopMsDefault, options.graceMs)
+    const { deadlineMs, graceMs } = readStopOptions(options)
+    this.stopping ??= this.drain(deadlineMs ?? stopMsDefault, graceMs)
     return this.stopping
   }
 
@@ -522,6 +522,13 @@ function refuseOtherNamespace(ofClient = 'default'): void {
   throw invalidArgument('namespace', `is required, since the client uses "${ofClient}": ${advice}`)
 }
 
-export function checkStopOptions(options: StopOptions | undefined): void {
+/**
+ * As a listener, `stop` gets a signal's name or an event in place of its options. Refusing that would
+ * crash the process just when it should wait for its running tasks.
+ */
+export function readStopOptions(options: StopOptions | undefined): StopOptions {
+  const given: unknown = options
+  if (given instanceof Event || (typeof given === 'string' && given.startsWith('SIG'))) return {}
   checkOptions(options, onlyNames('deadlineMs', 'graceMs'))
+  return options ?? {}
 }
