@@ -65,7 +65,10 @@ async function rerunUnsuccessfulMembers(
   // has never promised that, and its member may have been cancelled because a customer has left.
   for (const member of parent.awaited === undefined ? members : []) {
     const isPlain = member.state !== 'FAILED' && !member.awaited && !member.started
-    if (isPlain && (await isUndone(client, member))) await rerun(client, member, force)
+    // Somebody has given up on a child that was cancelled after it had failed, as a dead letter is.
+    const isGivenUp = member.state === 'CANCELLED' && member.lastError !== undefined && !force
+    if (isPlain && !isGivenUp && (await isUndone(client, member)))
+      await rerun(client, member, force)
   }
   const why =
     'members that were cancelled or have expired can run only as copies, outside its group'
