@@ -179,6 +179,84 @@ test('successes push out no dead letter, and a count limits each kind by itself'
     assert.deepEqual((await client.countTasks(filter)).byState, { COMPLETED: 2, FAILED: 2 })
 })
 
+test('the children that a dead letter keeps push out no newer result', async (t) => {
+  const { schedd, client, clock, charge, provider, count } = await startShop(t)
+  const customers = Array.from({ length: 6 }, (_, n) => charge.with(`customer-${n}`))
+  const report = job('report', {
+    async run(_: void, { start }) {
+      await start(all(customers))
+      throw new NonRetryableError('broken')
+    },
+  })
+  await schedd.work(application({ name: 'reports', jobs: [report] }), quiet)
+  await client.queues.update('billing', { retention: { maxCount: 3 } })
+  provider.isDown = false
+  const handle = await report.enqueue()
+  await clock.advance('9d')
+  for (let n = 0; n < 5; n += 1) await charge.enqueue('ada')
+  await clock.advance('10m')
+  assert.deepEqual(await count(), { COMPLETED: 6 + 3, FAILED: 1 })
+  await handle.delete()
+  await clock.advance('10m')
+  assert.deepEqual(await count(), { COMPLETED: 3 })
+})
+
+test("a failed child expires once its parent's rerun has done its work, and only then", async (t) => {
+  const { schedd, client, clock, count } = await startShop(t)
+  const declined = new Set(['ada', 'bob', 'eve'])
+  const pay = job('pay', {
+    run(customer: string) {
+      if (declined.has(customer)) throw new NonRetryableError('declined')
+    },
+  })
+  const outbox = [...declined]
+  const sweep = job('sweep', {
+    run(_: void, { start }) {
+      const payments = outbox.splice(0).map((name) => pay.with(name))
+      return start(all(payments, { tolerate: 9 }))
+    },
+  })
+  await schedd.work(application({ name: 'payments', jobs: [pay, sweep] }), quiet)
+  const handle = await sweep.enqueue()
+  await clock.advance('1h')
+  declined.delete('ada')
+  outbox.push('ada', 'bob')
+  const copy = await handle.runAgain()
+  await clock.advance('1d')
+  // Bob's second payment succeeds long after the copy has ended, and nobody has tried Eve's again.
+  declined.clear()
+  for await (const { taskId } of copy.children({ states: ['FAILED'] }))
+    await client.retryTask(taskId)
+  await clock.advance('10d')
+  const { tasks } = await client.call('ListTasks', {
+    filter: { states: ['TASK_STATE_FAILED'] },
+    view: 'VIEW_FULL',
+  })
+  assert.deepEqual(
+    tasks.map(({ payload }) => Buffer.from(payload).toString()),
+    ['"eve"'],
+  )
+  await client.deleteTask(tasks[0]?.taskId ?? '')
+  await clock.advance('2d')
+  assert.deepEqual(await count(), {})
+})
+
+test('running a parent again leaves a child whose dead letter was cancelled', async (t) => {
+  const { client, clock, bill, provider } = await startShop(t)
+  t.mock.method(process, 'emitWarning', () => {})
+  const handle = await bill.enqueue(['ada', 'bob'])
+  await clock.advance('1h')
+  const [first] = await Array.fromAsync(handle.children({ states: ['FAILED'] }))
+  await client.cancelTask(first?.taskId ?? '')
+  provider.isDown = false
+  await handle.runAgain()
+  await clock.advance('1h')
+  assert.equal(provider.charged.length, 1)
+  await handle.runAgain({ force: true })
+  await clock.advance('1h')
+  assert.deepEqual(provider.charged.sort(), ['ada', 'bob'])
+})
+
 test("a quota's refusal names the dead letters that fill it", async (t) => {
   const { client, clock, charge } = await startShop(t)
   await charge.enqueue('x'.repeat(100))

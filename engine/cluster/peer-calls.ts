@@ -33,6 +33,7 @@ const wireNames: Readonly<Record<ShardCallName, string>> = {
   usage: 'usage',
   conditions: 'conditions',
   retained: 'kept',
+  rerunChildren: 'rerunChildren',
   forecast: 'forecast',
   events: 'events',
   permits: 'permits',

@@ -17,6 +17,7 @@ import type { LimitCalls } from '#engine/dispatch/limits/shard-limits'
 import type { ReceiverStats } from '#engine/dispatch/admissions/receiver-stats'
 import type { QueueKeys, QueueKeysQuery } from '#engine/shard/stats/queue-keys'
 import type { QueueStatsQuery, ShardQueueStats } from './reports/queue-stats.ts'
+import type { RerunChildrenPage, RerunChildrenRequest } from '#engine/shard/stats/rerun-children'
 import type { RetainedRequest, RetainedTasks } from '#engine/shard/stats/retained-tasks'
 import type { ConditionsQuery, ShardConditions } from './reports/shard-conditions.ts'
 import type { WaitReason } from './reports/wait-reason.ts'
@@ -54,6 +55,8 @@ export interface ShardCalls extends LimitCalls {
   conditions: Call<ConditionsQuery, ShardConditions>
   /** Finds finished tasks for the background job that limits their number. */
   retained: Call<RetainedRequest, RetainedTasks>
+  /** Finds the dead letters whose work a rerun of their parent may have done. */
+  rerunChildren: Call<RerunChildrenRequest, RerunChildrenPage>
   forecast: Call<ForecastQuery, ShardForecast>
   events: Call<EventsRequest, EventsAnswer>
   awaitWork: Call<AwaitWorkRequest, AwaitWorkAnswer>

@@ -32,6 +32,7 @@ import type { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { TimeSources } from './schedules/schedule-times.ts'
 import { countQueueKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
 import { computeShardQueueStats, type ShardQueueStats } from './reports/queue-stats.ts'
+import type { RerunChildrenPage } from '#engine/shard/stats/rerun-children'
 import {
   type RetainedRequest,
   RetainedScan,
@@ -254,6 +255,13 @@ export class ShardQueries {
       { ...this.#source, nowMs: clock.wallMs(), clock, written, isPostponed },
       request,
     )
+  }
+
+  async rerunChildren(request: RequestOf<'rerunChildren'>): Promise<RerunChildrenPage> {
+    await this.#handle.catchUp()
+    this.#gate.assertIsLeader()
+    const written = (): Promise<void> => this.#replica.waitUntilFlushed()
+    return await this.#conditionReader.rerunChildren.readPage({ ...this.#source, written }, request)
   }
 
   async forecast(query: ForecastQuery): Promise<ShardForecast> {

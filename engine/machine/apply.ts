@@ -27,6 +27,7 @@ import type { State } from './state.ts'
 import { cancelTask, deleteTask } from './tasks/cancel-task.ts'
 import { createTask } from './tasks/create-task.ts'
 import { rescheduleTask, runTask, updateTask } from './tasks/edit-task.ts'
+import { settleTask } from './tasks/lineage.ts'
 import { retryTask } from './tasks/redrive-task.ts'
 import { finishUncancel, uncancelTask } from './undo/uncancel.ts'
 import { undeleteTask } from './undo/undelete.ts'
@@ -124,6 +125,8 @@ function applyCommand(state: State, command: Command): Outcome {
       return retryTask(state, command)
     case 'DeleteTask':
       return deleteTask(state, command)
+    case 'SettleTask':
+      return settleTask(state, command)
     case 'UncancelTask':
       return uncancelTask(state, command)
     case 'FinishUncancel':

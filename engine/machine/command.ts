@@ -202,6 +202,16 @@ export interface CancelTask extends ConditionalWrite {
   readonly endsDeadLetter?: boolean | undefined
 }
 
+/** Records that a copy of its parent has done a dead letter's work, unless it has changed since. */
+export interface SettleTask {
+  readonly type: 'SettleTask'
+  readonly key: string
+  readonly number: number
+  readonly version: number
+  /** The key of the task that has done the work. */
+  readonly settledBy: string
+}
+
 /** Makes a task wait again if this bulk operation has cancelled it. */
 export interface UncancelTask {
   readonly type: 'UncancelTask'
@@ -635,6 +645,7 @@ export type Command =
   | RescheduleTask
   | RetryTask
   | DeleteTask
+  | SettleTask
   | UncancelTask
   | FinishUncancel
   | UndeleteTask

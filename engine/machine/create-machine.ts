@@ -215,6 +215,10 @@ class ShardMachine implements OwnedMachine {
     return this.#state.counts.countSnoozed(namespace, queue)
   }
 
+  countParked(namespace: string, queue: string): number {
+    return this.#state.counts.countParked(namespace, queue)
+  }
+
   countsOf(namespace: string, queue: string): readonly number[] | undefined {
     return this.#state.counts.of(namespace, queue)
   }

@@ -123,6 +123,7 @@ export {
   timerOfReservation,
   qualifyOrderingKey,
   timerOfSchedule,
+  isParked,
   timerOfTask,
   buildInitialTask,
   workLane,

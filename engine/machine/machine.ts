@@ -191,6 +191,8 @@ export interface Machine {
   countsOf(namespace: string, queue: string): readonly number[] | undefined
   /** Returns how many of a queue's RETRYING tasks have snoozed instead of failed. */
   countSnoozed(namespace: string, queue: string): number
+  /** Returns how many of a queue's ended tasks, other than FAILED ones, are parked (GROUP-11). */
+  countParked(namespace: string, queue: string): number
   /** The due tasks by queue. A `DueCounter` must bring them up to date before they are read. */
   readonly dueCounts: DueCounts
 

@@ -195,7 +195,7 @@ export function changeTask(
     if (wasLease !== undefined) state.leases.remove(task.number)
     if (task.lease !== undefined) state.leases.add(task)
   }
-  if (wasQueue === task.definition.queue && !extra?.snoozeKind && !task.extra?.snoozeKind) {
+  if (wasQueue === task.definition.queue && !hasOwnCount(extra) && !hasOwnCount(task.extra)) {
     if (wasState !== to) state.counts.move(task, wasState)
   } else {
     state.counts.remove({ key: task.key, extra }, wasQueue, wasState)
@@ -218,6 +218,11 @@ export function changeTask(
   state.listener?.taskChanged(task, timer, was, wasQueue)
   state.listener?.orderChanged(wasOrder)
   if (order !== wasOrder) state.listener?.orderChanged(order)
+}
+
+/** Returns whether the task may be counted as snoozed or parked, besides under its state. */
+function hasOwnCount(extra: TaskExtra | undefined): boolean {
+  return extra?.snoozeKind !== undefined || extra?.family?.keptUntilMs === tasks.neverMs
 }
 
 /**
@@ -279,7 +284,10 @@ export function recordLateSuccess(state: State, task: TaskRecord, attempt: Attem
 export function amendFamily(state: State, task: TaskRecord, change: Partial<Family>): void {
   const was = state.tasks.beforeChange(task)
   state.dueCounts.track(task, -1)
+  const mayChangeCount = change.keptUntilMs !== undefined
+  if (mayChangeCount) state.counts.remove(task, task.definition.queue, task.state)
   addFamily(task, change)
+  if (mayChangeCount) state.counts.add(task, task.definition.queue, task.state)
   state.dueCounts.track(task, 1)
   const timer = state.tasks.afterChange(task)
   mixTask(state, task)

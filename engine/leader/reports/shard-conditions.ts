@@ -28,6 +28,7 @@ import {
 import type { ReceiverStats } from '#engine/dispatch/admissions/receiver-stats'
 import { FailureSamples, type QueueSamples } from '#engine/shard/stats/failure-samples'
 import { type Missed, MissedTally } from '#engine/shard/stats/missed-tally'
+import { RerunChildren } from '#engine/shard/stats/rerun-children'
 import { SettledLetters, type SettledReport } from '#engine/shard/stats/settled-letters'
 import { limitedBy } from './queue-stats.ts'
 import {
@@ -134,6 +135,7 @@ export class ConditionReader {
   private followed: TrackedState | undefined
   private samples: FailureSamples | undefined
   private settled: SettledLetters | undefined
+  rerunChildren: RerunChildren = new RerunChildren()
 
   constructor(clock: Clock, dueCounter: DueCounter) {
     this.clock = clock
@@ -148,9 +150,11 @@ export class ConditionReader {
     this.followed = undefined
     this.samples = undefined
     this.settled = undefined
+    this.rerunChildren = new RerunChildren()
   }
 
   note(machine: Machine, events: readonly MachineEvent[]): void {
+    this.rerunChildren.note(machine, events)
     const { followed, samples, settled } = this
     if (followed === undefined && samples === undefined && settled === undefined) return
     for (const event of events) {

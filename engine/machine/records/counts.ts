@@ -6,6 +6,7 @@
 import { AssertionFailure } from '#base/assert'
 import { sortedTextKeys } from '#base/order'
 import { keyPrefix, namespaceOf } from '../qualified-name.ts'
+import { isParked } from '../tasks/task-rules.ts'
 import type { QueueCounts, TaskRecord } from './records.ts'
 import { countedStates, type TaskState, taskStates } from './states.ts'
 
@@ -15,6 +16,7 @@ interface Counter {
   readonly queue: string
   readonly counts: number[]
   snoozedCount: number
+  parkedCount: number
 }
 
 type CountedTask = Pick<TaskRecord, 'key' | 'extra'>
@@ -28,10 +30,11 @@ export class TaskCounts {
   #last: Counter | undefined
 
   constructor(stored: readonly QueueCounts[]) {
-    for (const { namespace, queue, counts, snoozedCount = 0 } of stored) {
+    for (const { namespace, queue, counts, snoozedCount = 0, parkedCount = 0 } of stored) {
       const counter = this.#createCounter(namespace, queue)
       counter.counts.splice(0, counts.length, ...counts)
       counter.snoozedCount = snoozedCount
+      counter.parkedCount = parkedCount
     }
   }
 
@@ -39,7 +42,7 @@ export class TaskCounts {
     this.#count(task, queue, state, 1)
   }
 
-  /** Counts a change of state within one queue, if no snooze is involved. It saves a lookup. */
+  /** Counts a change of state within one queue, unless it is snoozed or parked. It saves a lookup. */
   move(task: TaskRecord, from: TaskState): void {
     const counter = this.#findOrCreateCounter(task.key, task.definition.queue)
     adjust(counter, from, -1)
@@ -58,13 +61,17 @@ export class TaskCounts {
     return this.#byNamespace.get(namespace)?.get(queue)?.snoozedCount ?? 0
   }
 
+  countParked(namespace: string, queue: string): number {
+    return this.#byNamespace.get(namespace)?.get(queue)?.parkedCount ?? 0
+  }
+
   /** Returns the counts sorted by namespace and queue, and forgets the queues that are empty. */
   snapshot(): QueueCounts[] {
     const rows: QueueCounts[] = []
     for (const namespace of sortedTextKeys(this.#byNamespace)) {
       const queues = this.#byNamespace.get(namespace) as Map<string, Counter>
       for (const queue of sortedTextKeys(queues)) {
-        const { counts, snoozedCount } = queues.get(queue) as Counter
+        const { counts, snoozedCount, parkedCount } = queues.get(queue) as Counter
         if (counts.every((count) => count === 0)) this.#drop(namespace, queue)
         else
           rows.push({
@@ -72,6 +79,7 @@ export class TaskCounts {
             queue,
             counts: [...counts],
             ...(snoozedCount > 0 && { snoozedCount }),
+            ...(parkedCount > 0 && { parkedCount }),
           })
       }
     }
@@ -82,6 +90,8 @@ export class TaskCounts {
     const counter = this.#findOrCreateCounter(key, queue)
     adjust(counter, state, by)
     if (state === 'RETRYING' && extra?.snoozeKind !== undefined) counter.snoozedCount += by
+    if (isParked({ extra }) && state !== 'FAILED' && taskStates[state].isTerminal)
+      counter.parkedCount += by
   }
 
   #findOrCreateCounter(key: string, queue: string): Counter {
@@ -100,6 +110,7 @@ export class TaskCounts {
       queue,
       counts: countedStates.map(() => 0),
       snoozedCount: 0,
+      parkedCount: 0,
     }
     const queues = this.#byNamespace.get(namespace)
     if (queues === undefined) this.#byNamespace.set(namespace, new Map([[queue, counter]]))

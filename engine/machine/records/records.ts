@@ -425,11 +425,17 @@ export interface TaskExtra {
 
 /** Links a task with its original and its copies, which stand for the same work (copies.ts). */
 export interface Lineage {
-  /** The key of the first copy. Unlike the original's key, it is never used again. */
+  /**
+   * The key of the first copy. Unlike the original's key, it is never used again. A child that was
+   * settled before it had a copy has its own number here.
+   */
   readonly id: string
   /** The keys of the newest `lineageTasksMax` tasks, oldest first. */
   readonly keys: readonly string[]
-  /** The key of another task of the lineage that has completed since this one was created. */
+  /**
+   * The key of another task of the lineage that has completed since this one was created, or of the
+   * task that has done its work under a copy of its parent.
+   */
   readonly settledBy?: string | undefined
   /** The key of another one that has started children, and has then ended without success. */
   readonly partlyDoneBy?: string | undefined
@@ -612,6 +618,8 @@ export interface QueueCounts {
   readonly counts: readonly number[]
   /** How many of the RETRYING tasks have a `snoozeKind`. It is absent if none has. */
   readonly snoozedCount?: number | undefined
+  /** How many of the ended tasks, other than FAILED ones, are parked. It is absent if none is. */
+  readonly parkedCount?: number | undefined
 }
 
 export const emptyShardMeta: ShardMeta = {

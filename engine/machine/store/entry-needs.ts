@@ -84,6 +84,7 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
     case 'RunTask':
     case 'RescheduleTask':
     case 'RetryTask':
+    case 'SettleTask':
     case 'UncancelTask':
     case 'FinishUncancel':
       return visitTask(records, command.key)

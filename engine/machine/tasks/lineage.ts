@@ -3,9 +3,10 @@
 //   RERUN-4. A success settles the other tasks of its lineage. They remember that, because the
 //       record of a success is often removed long before a dead letter.
 
+import type { Outcome, SettleTask } from '../command.ts'
 import type { Relatives } from '../groups/ancestors.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { amendLineage, type State } from '../state.ts'
+import { amendLineage, ok, type State } from '../state.ts'
 
 /** Lists the other tasks of a task's lineage that still exist, oldest first. */
 export function listLineage(tasks: Relatives, { key, extra }: TaskRecord): TaskRecord[] {
@@ -37,4 +38,18 @@ export function markOthers(
   if (own?.extra?.lineage === undefined) return
   const { id, keys } = own.extra.lineage
   amendLineage(state, own, { id, keys })
+}
+
+/** Applies SettleTask. The child's earlier failed tries stood for the same work, so it marks them too. */
+export function settleTask(state: State, { key, number, version, settledBy }: SettleTask): Outcome {
+  const task = state.tasks.read(key)
+  if (task?.number !== number) return { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
+  if (task.version !== version)
+    return { ok: false, code: 'VERSION_MISMATCH', version: task.version }
+  for (const one of [task, ...listLineage(state.tasks, task)]) {
+    const lineage = one.extra?.lineage ?? { id: String(number), keys: [key] }
+    if (one.state === 'FAILED' && one.number <= number && lineage.settledBy === undefined)
+      amendLineage(state, one, { ...lineage, settledBy })
+  }
+  return ok(version)
 }

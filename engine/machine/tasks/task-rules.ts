@@ -234,7 +234,7 @@ export function isKeptDeadLetter({ state, extra }: TaskRecord): boolean {
 }
 
 /** Returns whether the record waits for the removal of a relative (groups/parked-records.ts). */
-export function isParked({ extra }: TaskRecord): boolean {
+export function isParked({ extra }: Pick<TaskRecord, 'extra'>): boolean {
   return extra?.family?.keptUntilMs === neverMs
 }
 

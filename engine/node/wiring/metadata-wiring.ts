@@ -23,6 +23,8 @@ import { OperationRunner } from '#engine/operations/runner/operation-runner'
 import { AcknowledgementPruner } from '#engine/background/acknowledgement-pruner'
 import { ProblemReader } from '#engine/api/problems/problem-reader'
 import { QueueWatch } from '#engine/background/queue-watch'
+import { ChildSettler } from '#engine/background/child-settler'
+import { computeClusterLevel } from '#engine/cluster/metadata/feature-levels'
 import { Trimmer } from '#engine/background/trimmer'
 import { resourceHandlers, type ResourceServicesContext } from '#engine/server/resource-handlers'
 import type { LeaderJobContext } from '#engine/api/service/leader-job'
@@ -156,6 +158,10 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
       isAlive: (other) => node.peers.isAlive(other),
     }),
     ...new Trimmer(context).backgroundJobs(),
+    ...new ChildSettler({
+      ...context,
+      clusterLevel: () => computeClusterLevel(raftGroup.levels),
+    }).backgroundJobs(),
     ...new QueueWatch(context).backgroundJobs(),
     ...forecast.backgroundJobs(),
     { name: 'download calendars', run: () => calendars.startDownloads() },

@@ -285,6 +285,7 @@ const declared: Declarations = {
   CorrectTaskTimes: { code: 43, since: 15, key: text, rewoundFromMs: number, movesDelays: flag },
   CorrectScheduleTimes: { code: 44, since: 15, key: text },
   SignalTask: { code: 45, since: 15, key: text, name: text, result: bytes, sender: signalSender },
+  SettleTask: { code: 46, since: 17, key: text, number, version: number, settledBy: text },
 }
 
 /** The codes of schedule commands from builds before 0.1.0. No release proposes them. */

@@ -250,6 +250,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
   SignalTask: [sentSignal],
   RewindClock: [{ type: 'RewindClock' }],
   CorrectTaskTimes: [{ type: 'CorrectTaskTimes', key: 'n/a', rewoundFromMs: 5, movesDelays: true }],
+  SettleTask: [{ type: 'SettleTask', key: 'n/a', number: 1, version: 2, settledBy: 'n/b' }],
   CorrectScheduleTimes: [{ type: 'CorrectScheduleTimes', key: 'n/s' }],
   StoreBuckets: [{ type: 'StoreBuckets', buckets: [{ scope: 'n/q', fullAtMs: 5 }] }],
   RaiseLevel: [{ type: 'RaiseLevel', level: 10 }],

@@ -136,11 +136,12 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
   }),
   counts: optional(
     listOf(
-      recordLayout(4, {
+      recordLayout(5, {
         namespace: text,
         queue: text,
         counts: numbers,
         snoozedCount: optional(number, { since: 14 }),
+        parkedCount: optional(number, { since: 17 }),
       }),
     ),
     {

@@ -2,6 +2,8 @@
 // queue's finished tasks, its dead letters, or a schedule's runs. This file finds the scopes that
 // may be over their limit ("crowds") and their oldest tasks, which background/trimmer.ts then
 // removes. The counts of queues are exact and need no scan.
+// Parked records are not counted, except dead letters. A failed parent may keep its completed
+// children for years, and they would otherwise push out every newer result.
 
 import { type Clock, nextTurn } from '#base/clock'
 import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-counts'
@@ -14,6 +16,7 @@ import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import type { TaskSource } from '../query/task-scan.ts'
 import {
   hasEnded,
+  isParked,
   joinKey,
   findRemovalBlocker,
   linksChildrenToCopy,
@@ -120,10 +123,10 @@ export class RetainedScan {
     // many of them.
     const types = isPostponed ? (['dead'] as const) : (['dead', 'queue'] as const)
     const found: RetentionScope[] = []
-    for (const { namespace, queue: id, counts } of machine.counts()) {
+    for (const { namespace, queue: id } of machine.counts()) {
       for (const type of types) {
         const scope = { type, namespace, id }
-        const count = countInStates(counts, statesOf(scope))
+        const count = countInQueue(machine, scope)
         // A scope cannot be full unless some shard holds at least an equal share of its limit.
         if (count > 0 && count * shardCount >= this.bounds.getLimit(scope)) found.push(scope)
       }
@@ -170,7 +173,7 @@ export class RetainedScan {
         this.runs.add(joinKey(namespace, id), runs.count - max - runs.oldest.length)
       return { count, oldest, max }
     }
-    const count = countInStates(machine.countsOf(namespace, id) ?? [], statesOf(scope))
+    const count = countInQueue(machine, scope)
     const found = type === 'dead' ? await findOldestDeadLetters(source, scope, limit) : []
     if (type === 'queue') {
       for (const term of termsOfQueue(scope)) {
@@ -200,7 +203,7 @@ export class RetainedScan {
         rows += 1
         last = key.number
         const task = readFinishedTask(source, row.value, scope)
-        if (task?.number !== key.number || !states.includes(task.state)) continue
+        if (task?.number !== key.number || !states.includes(task.state) || isParked(task)) continue
         first ??= key.number
         if (found.length < limit && isRemovable(source, task)) found.push(toRetainedTask(task))
       }
@@ -276,6 +279,7 @@ async function findOldestRuns(
       const stored = decodeTask(row.value, key.key)
       // A caller's task can have a run's id if it is older than the schedule (ID-1).
       if (stored.origin === undefined || !hasEnded(stored)) continue
+      if (isParked(stored) && stored.state !== 'FAILED') continue
       const runs = stored.state === 'FAILED' ? failed : others
       runs.count += 1
       const task = runs.oldest.length < limit ? machine.readTask(key.key) : undefined
@@ -312,6 +316,12 @@ function toRetainedTask({ key, version, endedAtMs: endedMs }: TaskRecord): Retai
   return { key, version, endedMs }
 }
 
-function countInStates(counts: readonly number[], states: readonly TaskState[]): number {
-  return states.reduce((sum, state) => sum + (counts[taskStates[state].record] ?? 0), 0)
+function countInQueue(machine: Machine, scope: RetentionScope): number {
+  const { type, namespace, id } = scope
+  const counts = machine.countsOf(namespace, id) ?? []
+  const all = statesOf(scope).reduce(
+    (sum, state) => sum + (counts[taskStates[state].record] ?? 0),
+    0,
+  )
+  return type === 'dead' ? all : all - machine.countParked(namespace, id)
 }

@@ -232,7 +232,7 @@ export class SettledLetters {
   }
 }
 
-function hasRerunStarter(machine: Machine, task: TaskRecord): boolean {
+export function hasRerunStarter(machine: Machine, task: TaskRecord): boolean {
   const tasks = readRelatives(machine)
   const hasEndedCopy = (starter: TaskRecord): boolean => {
     const outcome = findSuperseder(starter, listLineage(tasks, starter))?.outcome

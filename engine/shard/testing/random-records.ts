@@ -233,6 +233,13 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     operation: maybe(text),
     endsDeadLetter: maybe(yes),
   }),
+  SettleTask: complete({
+    type: typed('SettleTask'),
+    key: text,
+    number: natural,
+    version: natural,
+    settledBy: text,
+  }),
   UncancelTask: complete({ type: typed('UncancelTask'), key: text, operation: text }),
   FinishUncancel: complete({ type: typed('FinishUncancel'), key: text, operation: text }),
   // Records are declared further down.

@@ -197,7 +197,8 @@ export class RelatedTasks {
     const { source, siblings, copies } = this.#deriveUnlinkedKeys(task)
     const parent = [family?.link?.parentKey ?? starter?.key ?? []].flat()
     const calls = listCallsToRedrive(task)
-    return [...parent, ...calls, ...(lineage?.keys ?? []), ...source, ...siblings, ...copies]
+    const tries = [...(lineage?.keys ?? []), ...(lineage?.settledBy ? [lineage.settledBy] : [])]
+    return [...parent, ...calls, ...tries, ...source, ...siblings, ...copies]
   }
 
   #listUnlinked(task: TaskRecord): TaskRecord[] {
