@@ -257,6 +257,33 @@ test('running a parent again leaves a child whose dead letter was cancelled', as
   assert.deepEqual(provider.charged.sort(), ['ada', 'bob'])
 })
 
+test('CALLBACK-3: a failed failure handler does not outlive the success of its job', async (t) => {
+  const { schedd, clock, provider, redriveAll } = await startShop(t)
+  const suspended: string[] = []
+  const declined = new Set(['redriven', 'rerun', 'unpaid'])
+  const dun = job('dun', {
+    run(customer: string) {
+      if (declined.has(customer)) throw new NonRetryableError('declined')
+    },
+    onFailure(customer) {
+      if (provider.isDown) throw new NonRetryableError('the accounts are down')
+      suspended.push(customer)
+    },
+  })
+  await schedd.work(application({ name: 'dunning', jobs: [dun] }), quiet)
+  for (const id of declined) await dun.enqueue(id, { id })
+  await clock.advance('1h')
+  await dun.handle('redriven').retry()
+  await clock.advance('1h')
+  declined.clear()
+  await dun.handle('redriven').retry()
+  await dun.handle('rerun').runAgain()
+  await dun.handle('unpaid').delete()
+  await clock.advance('9d')
+  await redriveAll()
+  assert.deepEqual(suspended, ['unpaid'])
+})
+
 test("a quota's refusal names the dead letters that fill it", async (t) => {
   const { client, clock, charge } = await startShop(t)
   await charge.enqueue('x'.repeat(100))

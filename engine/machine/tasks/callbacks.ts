@@ -72,17 +72,41 @@ export function insertCallback(
 function chooseCallbackKey(state: State, task: TaskRecord, event: CallbackEvent): string {
   if (!isRuleActive(state, 'callbacksAreNamedByEvent'))
     return callbackKey(task.key, state.nextNumber)
+  const first = deriveCallbackNumber(task, event, task.extra?.redriveCount ?? 0)
+  for (let number = first; ; number += 1) {
+    const key = callbackKey(task.key, number)
+    if (state.tasks.read(key) === undefined) return key
+  }
+}
+
+/** Lists the stored callbacks for an end that the task had after `redriveCount` redrives. */
+export function listCallbacksOfEnd(
+  state: State,
+  task: TaskRecord,
+  event: CallbackEvent,
+  redriveCount: number,
+): TaskRecord[] {
+  const first = deriveCallbackNumber(task, event, redriveCount)
+  const declared = task.definition.extra?.callbacks ?? []
+  return declared
+    .filter(({ events }) => events.includes(event))
+    .flatMap((_, at) => state.tasks.read(callbackKey(task.key, first + at)) ?? [])
+    .filter((callback) => callback.extra?.cause?.task.number === task.number)
+}
+
+function deriveCallbackNumber(
+  task: TaskRecord,
+  event: CallbackEvent,
+  redriveCount: number,
+): number {
   const fingerprint = { high: 0, low: 0 }
   // A schedule's run that is recreated after a restore gets a new task number, so use the
   // schedule's number, which does not change.
   mix(fingerprint, task.origin?.run?.scheduleNumber ?? task.number)
   mix(fingerprint, callbackEvents.indexOf(event))
-  mix(fingerprint, task.extra?.redriveCount ?? 0)
+  mix(fingerprint, redriveCount)
   mix(fingerprint, event === 'ATTEMPT_FAILURE' ? task.attemptCount : 0)
-  for (let number = fingerprint.high * 256 + (fingerprint.low % 256); ; number += 1) {
-    const key = callbackKey(task.key, number)
-    if (state.tasks.read(key) === undefined) return key
-  }
+  return fingerprint.high * 256 + (fingerprint.low % 256)
 }
 
 /** Builds a callback's key in a form that hashes to the same shard as its task's key. */

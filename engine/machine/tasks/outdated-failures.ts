@@ -11,9 +11,34 @@ import { isKnownDone } from '../attempts/late-success.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { addExtra, changeTask, markEnded, type State } from '../state.ts'
+import { listCallbacksOfEnd } from './callbacks.ts'
 import { findSuperseder } from './copies.ts'
 import { listLineage } from './lineage.ts'
-import { hasEnded } from './task-rules.ts'
+import { hasEnded, isWaiting } from './task-rules.ts'
+
+/** How many of a job's latest failures its removal looks at, so that one entry's work is bounded. */
+const failuresMax = 100
+
+/**
+ * A handler that has failed itself stays for ever (DEAD-1), and only the job's record shows that it
+ * is outdated. So we check it before that record goes. Otherwise a redrive of the queue would
+ * suspend, on the eighth day, a customer who has paid.
+ */
+export function cancelOutdatedHandlers(state: State, job: TaskRecord): void {
+  if (!job.definition.extra?.handler || !isRuleActive(state, 'deadLettersStay')) return
+  const { redriveCount = 0, lineage } = job.extra ?? {}
+  if (redriveCount === 0 && lineage === undefined && !isKnownDone(job)) return
+  // A copy that is unfinished may still fail.
+  const ofCopy = findSuperseder(job, listLineage(state.tasks, job))?.outcome
+  if (job.state !== 'COMPLETED' && !isKnownDone(job) && ofCopy !== 'SUCCEEDED') return
+  const callbacks = listCallbacksOfEnd(state, job, 'MISSED', redriveCount)
+  for (let count = Math.max(0, redriveCount - failuresMax); count <= redriveCount; count += 1)
+    callbacks.push(...listCallbacksOfEnd(state, job, 'DEAD_LETTER', count))
+  for (const callback of callbacks) {
+    if (callback.state === 'FAILED' || isWaiting(callback)) cancelIfFailureIsOver(state, callback)
+  }
+  state.expiriesLeft -= callbacks.length
+}
 
 /** Cancels the callback to a failure handler if its failure is over. Returns whether it did. */
 export function cancelIfFailureIsOver(state: State, callback: TaskRecord): boolean {
