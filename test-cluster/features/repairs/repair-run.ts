@@ -122,7 +122,9 @@ export class RepairRun {
     const preview = isBulk && action.limits !== 'none' ? await this.#preview(request) : undefined
     const operation = await this.#send(
       request,
-      preview && this.#world.oneIn(2) ? { maxAffected: countAffected(preview) } : {},
+      preview && this.#world.oneIn(2) && countAffected(preview) > 0
+        ? { maxAffected: countAffected(preview) }
+        : {},
     )
     const step = { action, isBulk, before, changes: await this.#observe() }
     checkChanges(step)
