@@ -105,12 +105,16 @@ function checkUpdate(step: Step, before: Entry, after: Entry, paths: readonly st
   }
 }
 
-/** A dead letter begins to expire if the step has completed another task with the same work. */
-function isSettledBy({ changes }: Step, task: Task | undefined): boolean {
+/**
+ * A dead letter begins to expire if the step has completed another task with the same work. A child
+ * may do so some steps later, since a background job finds its counterpart.
+ */
+function isSettledBy({ changes, before }: Step, task: Task | undefined): boolean {
   if (task === undefined || stateOf(task) !== 'FAILED') return false
-  return changes.some(
-    ({ after }) =>
-      after?.task && stateOf(after.task) === 'COMPLETED' && workOf(after.task) === workOf(task),
+  const others = [...changes.map(({ after }) => after), ...(task.parent ? before.values() : [])]
+  return others.some(
+    (other) =>
+      other?.task && stateOf(other.task) === 'COMPLETED' && workOf(other.task) === workOf(task),
   )
 }
 
