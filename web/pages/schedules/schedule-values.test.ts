@@ -61,7 +61,7 @@ test('a new catch-up mode is sent with the bounds that the form shows', () => {
   const before = { ...stored, catchup }
   const typed = { ...scheduleToFormValues(before), 'catchup.mode': 'all' }
   assert.deepEqual(buildScheduleChange(before, typed), {
-    schedule: { catchup: { mode: 'CATCHUP_MODE_ALL', window: '1d', maxCatchupRuns: '100' } },
+    schedule: { catchup: { mode: 'CATCHUP_MODE_ALL', window: '1d', maxCatchupRuns: 100 } },
     updateMask: 'catchup.mode,catchup.window,catchup.maxCatchupRuns',
   })
   assert.match(
