@@ -3,10 +3,9 @@
 
 import { readDuration } from './duration.ts'
 import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
-import { spellOutDay, splitZone } from './spoken-time.ts'
 import { findOffsets, findStartOfDay, interpretAsUtc, type WallTime } from './wall-time.ts'
-import { isDateAlone, spellOutTime } from './written-time.ts'
-import { checkZoneAbbreviation } from './zone-name.ts'
+import { isDateAlone, spellOutDay, spellOutTime } from './written-time.ts'
+import { checkZoneAbbreviation, splitZone } from './zone-name.ts'
 
 export interface TimeOptions {
   /** The zone of a time without an offset, such as `Europe/Berlin`. Default: refuse such times. */

@@ -3,6 +3,7 @@
 // guessed at. time.ts then checks that the time exists, and applies its zone.
 
 import { readAs, type Reading, quoteInput, unreadable } from './reading.ts'
+import { findLocalDate } from './wall-time.ts'
 
 export const dateOrders = ['dmy', 'mdy', 'ymd'] as const
 export type DateOrder = (typeof dateOrders)[number]
@@ -100,3 +101,43 @@ function formatClock({ hour = '0', minute = '0', second = '0', fraction = '', ha
 }
 
 const pad = (value: string | number): string => String(value).padStart(2, '0')
+
+const dayShifts: Readonly<Record<string, number>> = { yesterday: -1, today: 0, tomorrow: 1 }
+const clockPattern = /^(?:\d\d?(?::\d\d){1,2}|\d\d?(?::\d\d){0,2} ?[ap]\.?m\.?)$/
+
+/**
+ * Replaces `today`, `tomorrow` or `yesterday` by that date in the given zone, and puts the time of
+ * day after it. Returns undefined if the text has neither such a word nor only a time of day.
+ * `monday` is not read: it is the coming one for a due time, but the last one for a filter.
+ */
+export function spellOutDay(
+  text: string,
+  nowMs: number,
+  timeZone: string | undefined,
+): Reading<string> | undefined {
+  const words = text.toLowerCase().split(/[\s,]+/)
+  const day = words.find((word) => Object.hasOwn(dayShifts, word))
+  const others = words.filter((word, at) => at !== words.indexOf(day ?? '') && word !== 'at')
+  const clock = others
+    .join(' ')
+    .trim()
+    .replace(/^noon$/, '12:00')
+  const quoted = quoteInput(text)
+  if (day === undefined) {
+    if (!clockPattern.test(clock)) return undefined
+    return unreadable(`${quoted} names no day`, `write "today ${clock}" or "tomorrow ${clock}"`)
+  }
+  if (!clockPattern.test(clock)) {
+    const wrong = clock === '' ? 'names no time of day' : 'is not a time'
+    const examples = `"${day} 09:00", "3pm ${day}" or "${day} 09:00 America/New_York"`
+    return unreadable(`${quoted} ${wrong}`, `write for example ${examples}`)
+  }
+  if (timeZone === undefined) {
+    const advice = `add the zone, as in "${day} ${clock} UTC"`
+    return unreadable(`${quoted} does not say in which time zone it is`, advice)
+  }
+  // Count in dates, because a day on which the clocks change does not have 24 hours.
+  const date = new Date(findLocalDate(nowMs, timeZone))
+  date.setUTCDate(date.getUTCDate() + (dayShifts[day] ?? 0))
+  return readAs(`${date.toISOString().slice(0, 10)} ${clock}`)
+}

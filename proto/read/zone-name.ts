@@ -1,5 +1,7 @@
-// Detects the three-letter zone names that Intl accepts because Java has them. They are not IANA
-// names, and many do not mean what users expect: BST is Bangladesh, not British Summer Time.
+// Reads the names of time zones. Intl accepts three-letter names because Java has them. They are not
+// IANA names, and many do not mean what users expect: BST is Bangladesh, not British Summer Time.
+
+import { findOffsets } from './wall-time.ts'
 
 /** For each abbreviation, the zone that Intl uses, followed by others that people may mean. */
 const abbreviations: Readonly<Record<string, string>> = {
@@ -40,4 +42,32 @@ export function checkZoneAbbreviation(
     wrong: `"${name}" is no IANA name, and stands for ${zones[0]}`,
     howToFix: `write ${zones.map((zone) => `"${zone}"`).join(' or ')}`,
   }
+}
+
+const regions = 'Europe America Asia Africa Australia Pacific Atlantic Indian'.split(' ')
+/** Ho Chi Minh and Port of Spain have three. */
+const cityWordsMax = 3
+
+/**
+ * Splits off the zone at the end of a time: `Europe/Berlin`, `Berlin`, `in New York` or `UTC`. `EST`
+ * is not read, because it is often said for New York's summer time, which is an hour earlier.
+ */
+export function splitZone(text: string): { rest: string; timeZone: string } | undefined {
+  const words = text
+    .trim()
+    .replace(/\stime$/i, '')
+    .split(/\s+/)
+  for (let count = Math.min(cityWordsMax, words.length - 1); count > 0; count -= 1) {
+    const timeZone = findZone(words.slice(-count).join('_'))
+    const rest = words.slice(0, -count).join(' ')
+    if (timeZone !== undefined) return { rest: rest.replace(/,$| in$/i, ''), timeZone }
+  }
+  return undefined
+}
+
+function findZone(name: string): string | undefined {
+  if (/^(?:UTC|GMT|Z)$/i.test(name)) return 'UTC'
+  if (!/^(?:[a-z]|[+-]\d\d:\d\d$)/i.test(name)) return undefined
+  const candidates = /[/:]/.test(name) ? [name] : regions.map((region) => `${region}/${name}`)
+  return candidates.find((candidate) => findOffsets(0, candidate) !== undefined)
 }
