@@ -1653,9 +1653,9 @@ export interface Target {
  */
 export interface RetryPolicyOfTask {
   /**
-   * The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
-   * the value is inherited, and by default only `maxAgeMs` limits the attempts. -1 means no limit,
-   * and requires `maxAgeMs`.
+   * The total number of attempts, including the first, so 1 means no retry. At most 1000. If unset,
+   * it is inherited, and by default only `maxAgeMs` limits the attempts. -1 means no limit, and
+   * requires `maxAgeMs`.
    */
   readonly maxAttempts: number
   /**

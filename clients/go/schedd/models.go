@@ -310,8 +310,8 @@ type WorkerTarget struct {
 // RetryPolicy says when and how often a failed attempt is retried. The task fails as soon as it
 // reaches either MaxAttempts or MaxAge.
 type RetryPolicy struct {
-	// The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
-	// the value is inherited, and by default only MaxAge limits the attempts. -1 means no limit,
+	// The total number of attempts, including the first, so 1 means no retry. At most 1000. If
+	// unset, it is inherited, and by default only MaxAge limits the attempts. -1 means no limit,
 	// and requires MaxAge.
 	MaxAttempts int
 	// How long the task is retried, from 1 second to 366 days. The period normally starts at the
@@ -992,8 +992,8 @@ type Schedule struct {
 	Catchup CatchupPolicy
 	// Moves each run within a window; the nominal time stays. The default is the queue's.
 	Jitter Jitter
-	// Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
-	// means no bound.
+	// Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.
+	// Unset means no bound.
 	MaxRuns int64
 	// When the schedule pauses itself after failures.
 	PausePolicy PausePolicy
@@ -1442,13 +1442,13 @@ type Queue struct {
 
 // RateLimit says how fast the tasks of a queue or of a key may start, in the whole cluster.
 type RateLimit struct {
-	// How many attempts may start per second, up to 1,000,000. 0 means no limit. Fractions are
+	// How many attempts may start per second, up to 1,000,000. Unset means no limit. Fractions are
 	// stored with three decimal places, so 0.5 starts one attempt every two seconds.
 	PerSecond float64 `api:"maxDispatchesPerSecond"`
 	// How many attempts may start at once after an idle time: the size of the token bucket. 0 means
 	// one second's worth, but at least 1. It is never less than a tenth of a second's worth.
 	Burst int `api:"maxBurstSize"`
-	// The maximum number of attempts in flight at the same time. 0 means no limit.
+	// The maximum number of attempts in flight at the same time. Unset means no limit.
 	MaxConcurrent int `api:"maxConcurrentDispatches"`
 }
 

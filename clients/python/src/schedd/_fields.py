@@ -206,8 +206,8 @@ class ScheduleFields(TimeFields, total=False):
     jitter: models.Jitter | None
     """Moves each run within a window; the nominal time stays. The default is the queue's."""
     max_runs: int | None
-    """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
-    means no bound."""
+    """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.
+    Unset means no bound."""
     pause_policy: models.PausePolicy | None
     """When the schedule pauses itself after failures."""
     completion: models.CompletionPolicy | None

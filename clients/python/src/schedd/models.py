@@ -215,8 +215,8 @@ class RetryPolicy(_Policy):
     `max_attempts` or `max_age`."""
 
     max_attempts: int = _UNSET_INT
-    """The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
-    the value is inherited, and by default only `max_age` limits the attempts. -1 means no limit,
+    """The total number of attempts, including the first, so 1 means no retry. At most 1000. If
+    unset, it is inherited, and by default only `max_age` limits the attempts. -1 means no limit,
     and requires `max_age`."""
     max_age: timedelta | None = None
     """How long the task is retried, from 1 second to 366 days. The period normally starts at the
@@ -1158,8 +1158,8 @@ class Schedule:
     jitter: Jitter | None = None
     """Moves each run within a window; the nominal time stays. The default is the queue's."""
     max_runs: int = _UNSET_INT
-    """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
-    means no bound."""
+    """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count.
+    Unset means no bound."""
     pause_policy: PausePolicy | None = None
     """When the schedule pauses itself after failures."""
     completion: CompletionPolicy | None = None
@@ -1216,13 +1216,13 @@ class RateLimit(_Policy):
     """How fast the tasks of a queue or of a key may start, in the whole cluster."""
 
     max_dispatches_per_second: float = _UNSET_FLOAT
-    """How many attempts may start per second, up to 1,000,000. 0 means no limit. Fractions are
+    """How many attempts may start per second, up to 1,000,000. Unset means no limit. Fractions are
     stored with three decimal places, so 0.5 starts one attempt every two seconds."""
     max_burst_size: int = 0
     """How many attempts may start at once after an idle time: the size of the token bucket. 0 means
     one second's worth, but at least 1. It is never less than a tenth of a second's worth."""
     max_concurrent_dispatches: int = _UNSET_INT
-    """The maximum number of attempts in flight at the same time. 0 means no limit."""
+    """The maximum number of attempts in flight at the same time. Unset means no limit."""
 
 
 DeadLetterOverflow = Annotated[Literal[
