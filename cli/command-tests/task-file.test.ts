@@ -7,6 +7,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { exitCodes } from '../process/exit-codes.ts'
+import { Columns } from '../task-file/columns.ts'
+import { buildRowTask, parseRowDefaults } from '../task-file/row-task.ts'
+import { deriveTaskId } from '../task-file/stored-tasks.ts'
 import { setUpSchedctl } from '../testing/schedctl-process.ts'
 
 const { home, node, run } = setUpSchedctl()
@@ -56,6 +59,26 @@ test('each row with a blank time is refused, unless an option supplies the time'
     ['3,4', undefined, '2', '2,3,4'],
   )
   assert.equal(runs[0].stdout, '1 valid, 2 refused (dry run)\n')
+})
+
+test('--at now does not repeat a row that an earlier run created without a time', async () => {
+  const idOf = async (payload: string, options: object = {}) => {
+    const base = await parseRowDefaults({ worker: 'a', ...options })
+    const row = await buildRowTask([['payload', payload]], new Columns({}, [], () => {}), base)
+    return deriveTaskId('default', row.task, row.requestId)
+  }
+  const missing = (taskId?: string) => ({ taskId, error: { code: 5 } })
+  const taskId = await idOf('old')
+  const absent = [await idOf('new'), await idOf('new', { at: 'now' })]
+  node.answers = {
+    BatchGetTasks: { results: [{ taskId, task: { taskId } }, ...absent.map(missing)] },
+    BatchCreateTasks: { results: [{}] },
+  }
+  const file = join(home, 'again.csv')
+  writeFileSync(file, 'payload,at\nold,\nnew,\n')
+  const create = ['task', 'create', '--file', file, '--worker', 'a', '--at', 'now']
+  const { stdout, stderr } = await run(create)
+  assert.equal(stdout, '1 created, 1 existed, 0 refused\n', stderr)
 })
 
 test('an invalid byte far down stops a file, and the user learns which rows were sent', async () => {

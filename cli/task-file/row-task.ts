@@ -31,6 +31,8 @@ export interface Defaults {
 export interface RowTask {
   readonly task: Task
   readonly requestId: string
+  /** For a row that is due `now`: the request id that it would have without any time. */
+  readonly untimedRequestId?: string
   readonly roughBytes: number
 }
 
@@ -105,7 +107,11 @@ export async function buildRowTask(
     ? hashAsWritten({ salt, values: written, payload })
     : hashByMeaning({ salt, values, payload })
   const roughBytes = Buffer.byteLength(JSON.stringify(values)) + (task.payload?.length ?? 0)
-  return { task, requestId, roughBytes }
+  // A task with an id or a dedupe key is recognized by that.
+  if (id !== '' || mayLeaveNoTask || at?.toLowerCase() !== 'now')
+    return { task, requestId, roughBytes }
+  const untimedRequestId = hashByMeaning({ salt, values: { ...values, at: undefined }, payload })
+  return { task, requestId, untimedRequestId, roughBytes }
 }
 
 function refuseBlankTime({ blankTimeColumn }: ParsedRow): void {

@@ -64,9 +64,12 @@ export class Sender {
     const tasks = takeFirstBatch(all, this.countMax)
     if (this.session.given.dryRun) return await Promise.all(tasks.map((one) => this.check(one)))
     try {
-      await this.noteAbsentTasks(tasks)
-      const outcomes = await this.resendAsStored(tasks, await this.create(tasks))
-      return await this.countRetriedAsCreated(tasks, outcomes)
+      const unsent = await this.dropCreatedWithoutTime(tasks)
+      await this.noteAbsentTasks(unsent)
+      const sent = await this.resendAsStored(unsent, await this.create(unsent))
+      const outcomes = await this.countRetriedAsCreated(unsent, sent)
+      const byRow = new Map(unsent.map((row, at) => [row, outcomes[at]]))
+      return tasks.map((row) => byRow.get(row) ?? 'existing')
     } catch (error) {
       const isFull = error instanceof SchedulerError && error.code === 'OVERLOADED'
       if (!isFull || tasks.length <= batchCountNearQuota) throw error
@@ -77,6 +80,18 @@ export class Sender {
 
   private idOf({ task, requestId }: RowTask): string | undefined {
     return deriveTaskId(this.session.namespace, task, requestId)
+  }
+
+  /**
+   * The refusal of a row without a time suggests `--at now`. That also changes the request ids of
+   * the rows that the first run has accepted, so the second run would create those again.
+   */
+  private async dropCreatedWithoutTime(rows: readonly RowTask[]): Promise<RowTask[]> {
+    const ids = rows.map(({ untimedRequestId: requestId, ...row }) =>
+      requestId === undefined ? undefined : this.idOf({ ...row, requestId }),
+    )
+    const stored = await readStoredTasks(this.session, ids)
+    return rows.filter((_, at) => !stored.has(ids[at]))
   }
 
   private async noteAbsentTasks(rows: readonly RowTask[]): Promise<void> {
@@ -100,7 +115,6 @@ export class Sender {
       if (!payload || !isSamePayload(payload, row.task.payload ?? '')) return []
       return [{ at, row: { ...row, task: { ...row.task, payload } } }]
     })
-    if (again.length === 0) return outcomes
     const second = await this.create(again.map(({ row }) => row))
     const byPosition = new Map(again.map(({ at }, nth) => [at, second[nth]]))
     return outcomes.map((outcome, at) => byPosition.get(at) ?? outcome)
@@ -136,6 +150,7 @@ export class Sender {
   }
 
   private async create(tasks: readonly RowTask[]): Promise<Outcome[]> {
+    if (tasks.length === 0) return []
     try {
       return await this.createTogether(tasks)
     } catch (error) {

@@ -27,6 +27,7 @@ export function refuseUnreadTime(cells: Cells, columns: Columns, notation: Notat
   throw new UsageError(
     `${future.name}: "${future.text}" is not read as the due time, so the task would run at once`,
     '',
-    `${dueTimeAdvice}; if you mean now, add --at now`,
+    `${dueTimeAdvice}, and remove the accepted rows, which would run again; ` +
+      'if you mean now, just add --at now',
   )
 }
