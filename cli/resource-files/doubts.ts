@@ -6,6 +6,8 @@ import type { Scalar } from 'yaml'
 export interface Doubt {
   /** The field's names within the resource, as written, without the positions in lists. */
   readonly path: readonly string[]
+  /** The fairness key whose settings hold the field. */
+  readonly key?: string
   readonly line: number
   readonly description: string
 }
@@ -49,12 +51,13 @@ interface PlannedChange {
 export function findRefusedDoubts(doubts: readonly Doubt[], change: PlannedChange = {}): Doubt[] {
   if (change.action === 'CHANGE_ACTION_CREATE') return [...doubts]
   // A change may name a whole message or list, such as `rate_limit` or `keys["a"]`.
-  const changed = (change.fields ?? []).map(({ path = '' }) =>
-    normalizeName(path.replace(/\[.*/s, '')),
-  )
-  return doubts.filter(({ path }) => {
-    const own = normalizeName((path[0] === 'keys' ? path : path.slice(1)).join('.'))
-    const stored = `${own}.`.replace(/\bpayloadjson\./, 'payload.')
-    return changed.some((field) => stored.startsWith(`${field}.`))
+  const changed = (change.fields ?? []).map(({ path = '' }) => path)
+  return doubts.filter(({ path, key }) => {
+    if (key !== undefined) return changed.includes(`keys[${JSON.stringify(key)}]`)
+    const stored = `${normalizeName(path.slice(1).join('.'))}.`.replace(
+      /\bpayloadjson\./,
+      'payload.',
+    )
+    return changed.some((field) => stored.startsWith(`${normalizeName(field)}.`))
   })
 }

@@ -57,12 +57,26 @@ export function parseResources(
 }
 
 function readItem({ source, node }: Item, meantAt: MeantAt): Omit<ParsedResource, 'locationOf'> {
-  const doubts: Doubt[] = []
-  const value = source.valueOf(node, [], meantAt, (scalar, path, meant) => {
-    const description = describeDoubt(scalar, path, meant)
-    if (description !== undefined) doubts.push({ path, line: source.lineOf(scalar), description })
+  const read = (part: Node | null, start: readonly string[]) => {
+    const doubts: Doubt[] = []
+    const value = source.valueOf(part, start, meantAt, (scalar, path, meant) => {
+      const description = describeDoubt(scalar, path, meant)
+      if (description !== undefined) doubts.push({ path, line: source.lineOf(scalar), description })
+    })
+    return { value, doubts }
+  }
+  const whole = read(node, [])
+  const others = whole.doubts.filter(({ path }) => path[0] !== 'keys')
+  if (others.length === whole.doubts.length) return whole
+  // Each fairness key changes by itself, so its doubts must name it.
+  const resource = source.resolveAlias(node)
+  const keys = isMap(resource) ? source.membersOf(resource).get('keys')?.value : undefined
+  const list = source.resolveAlias(keys ?? null)
+  const ofKeys = (isSeq(list) ? list.items : []).flatMap((item) => {
+    const { value, doubts } = read(item as Node, ['keys'])
+    return doubts.map((doubt) => ({ ...doubt, key: String((value as Json)['key']) }))
   })
-  return { value, doubts }
+  return { value: whole.value, doubts: [...others, ...ofKeys] }
 }
 
 const heading = 'resources:\n'

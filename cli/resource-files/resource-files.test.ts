@@ -78,7 +78,7 @@ test('a zero limit, or a lost zero or sign, is refused unless it is already stor
     '- schedule:\n    maxRuns: 0\n    labels: {maxRuns: 0}\n    taskTemplate:\n      priority: 0\n' +
     '      payloadJson: [01234, +4930123, "01", 0, 0.5, {maxRuns: 0}]\n' +
     '- queue: {rate_limit: {max_concurrent_dispatches: "0"}}\n' +
-    '  keys: [{key: a, limit: {maxDispatchesPerSecond: 0.0}}]\n'
+    '  keys: [{limit: {maxDispatchesPerSecond: 0.0}, key: a.b}, {key: a}]\n'
   const given = await readResources([fileOf(text)])
   const refusedLines = (action: string, ...paths: string[]): string => {
     const change = { action: `CHANGE_ACTION_${action}`, fields: paths.map((path) => ({ path })) }
@@ -90,6 +90,7 @@ test('a zero limit, or a lost zero or sign, is refused unless it is already stor
   assert.equal(refusedLines('UPDATE', 'labels', 'task_template.priority'), '')
   assert.equal(refusedLines('UPDATE', 'max_runs', 'rate_limit'), '2,7')
   assert.equal(refusedLines('UPDATE', 'task_template.payload', 'keys["a.b"]'), '6,6,8')
+  assert.equal(refusedLines('UPDATE', 'keys["a"]'), '', 'another key has changed')
   const limits = rootMessages.flatMap(listFields).filter(({ isLimit }) => isLimit)
   assert.deepEqual(new Set(limits.map(({ path }) => path.split('.').at(-1))), new Set(limitNames))
 })
