@@ -281,6 +281,13 @@ test('a header that would not arrive is refused, and where to say it instead', (
   accepted(webhook({ headers: { Authorization: 'x', 'User-Agent': 'x', 'x-task-attempt': 'x' } }))
 })
 
+test('a URL that was copied with the placeholder of its secret is refused', () => {
+  for (const query of ['a=1&token=(hidden)', 'code=%28hidden%29', 'key=<secret>']) {
+    refused(asReceived(webhook({ url: `${url}?${query}` })), 'target.webhook.url')
+  }
+  accepted(webhook({ url: `${url}?status=(hidden)&token=hidden` }))
+})
+
 test('a URL that was refused once is refused again, a good one stays good', () => {
   for (const bad of ['http://user:word@a/', 'nowhere', 'ftp://a/b']) {
     for (let i = 0; i < 2; i += 1) refused(asReceived(webhook({ url: bad })), 'target.webhook.url')

@@ -4,6 +4,7 @@
 import { isUtf8 } from 'node:buffer'
 import { isReservedHeader, isReservedInWebhook } from '#engine/delivery/webhook/request-headers'
 import { type CacheSize, computeCacheCapacity } from '#engine/kernel/caches'
+import { isSecretName } from '#engine/kernel/secret-names'
 import type { Violations } from '#engine/kernel/violations'
 import type { WireTask, WireWebhook } from '#engine/kernel/wire-types'
 import { httpMethods, type SpecWebhook } from '#engine/shard/codec/task-spec'
@@ -66,6 +67,9 @@ function parseHttpMethod(method: string | number | undefined): number {
 const knownUrls = new Set<string>()
 const urlCacheSize: CacheSize = { usualCount: 10_000, entryBytes: 1_000, miss: 'cheap' }
 
+/** What viewers, workers, callbacks and exports get instead of a secret. */
+const placeholders: readonly string[] = ['(hidden)', '<secret>']
+
 function findUrlError(url: string): string | undefined {
   if (knownUrls.has(url)) return undefined
   if (url === '') return 'is required'
@@ -79,6 +83,11 @@ function findUrlError(url: string): string | undefined {
   }
   if (parsed.username !== '' || parsed.password !== '') {
     return 'must not contain a user name or password; send an Authorization header'
+  }
+  // A callback's receiver may create the failed task again, from the copy in its event.
+  for (const [name, value] of parsed.searchParams) {
+    if (!placeholders.includes(value) || !isSecretName(name)) continue
+    return `has the placeholder ${value} for "${name}": write the value, which editors see in "task get"`
   }
   if (knownUrls.size >= computeCacheCapacity(urlCacheSize)) knownUrls.clear()
   knownUrls.add(url)
