@@ -7,6 +7,7 @@ import functools
 import logging
 import queue
 import tempfile
+import threading
 import time
 import unittest
 from collections.abc import Iterator
@@ -115,8 +116,10 @@ class ChainsTest(unittest.TestCase):
 
         async def work() -> None:
             tasks, task_id = self.app.async_client.tasks, current_task().task_id
-            while not (steps := (await tasks.get(task_id)).steps) or steps.signal_count == 0:
+            steps = None
+            while steps is None or steps.signal_count == 0:
                 await asyncio.sleep(0.01)
+                steps = (await tasks.get(task_id)).steps
 
         @self.app.job
         async def payout() -> str:
@@ -130,6 +133,61 @@ class ChainsTest(unittest.TestCase):
         handle = payout.enqueue()
         self.cluster.advance("3601s")
         self.assertEqual(handle.state(), "COMPLETED")
+
+    def test_branches_of_gather_that_share_a_lock_go_on_beside_stored_waits(self) -> None:
+        lock, done = threading.Lock(), list[str]()
+
+        def act(name: str) -> None:
+            self.assertTrue(lock.acquire(blocking=False), "one branch runs inside another")
+            try:
+                step.run(name, done.append, name)
+            finally:
+                lock.release()
+
+        def review(name: str) -> None:
+            act(f"ask-{name}")
+            step.wait_for(name, bool, timeout="1d")
+            act(f"pay-{name}")
+
+        @self.app.job
+        def blocking(names: list[str]) -> None:
+            # Each pass needs arguments of its own.
+            step.gather(*(functools.partial(review, names.pop(0)) for _ in range(3)))
+
+        @self.app.job
+        async def inline(names: list[str]) -> None:
+            step.gather(*(functools.partial(review, names.pop(0)) for _ in range(3)))
+
+        self.cluster.run(self.app)
+        for job in (blocking, inline):
+            done.clear()
+            handle = job.enqueue(["a", "b", "c"])
+            self.cluster.advance("1s")
+            for name in "acb":
+                handle.signal(name, True)
+                self.cluster.advance("1ms")
+                self.assertEqual(done[-1], f"pay-{name}")
+            self.assertEqual((handle.state(), len(done)), ("COMPLETED", 6))
+
+    def test_no_branch_of_gather_takes_a_step_without_a_stored_wait(self) -> None:
+        is_rolled_back, paid = False, list[str]()
+
+        @self.app.job
+        def payout() -> None:
+            if not is_rolled_back:
+                step.wait_for("approval", bool, timeout="1d")
+            step.gather(*(functools.partial(step.run, one, paid.append, one) for one in "ab"))
+
+        self.cluster.run(self.app)
+        handle = payout.enqueue()
+        self.cluster.advance("1s")
+        is_rolled_back = True
+        with self.assertLogs("schedd.worker", "WARNING") as logs:
+            handle.signal("approval", False)
+            self.cluster.advance("1ms")
+        self.assertIn("begin the step a without the job's wait for the signal", logs.output[0])
+        self.assertEqual(paid, [])
+        handle.cancel()
 
     def test_a_whole_chain_takes_a_start_time_and_a_priority(self) -> None:
         runs = []

@@ -154,4 +154,4 @@ def _find_runner(name: str) -> StepRunner:
     runner: StepRunner | None = current_batch()[0]._steps
     if runner is None:
         raise InvalidStep(name, "a batch, a failure handler or a plain handler has no steps")
-    return runner
+    return runner.find_own()

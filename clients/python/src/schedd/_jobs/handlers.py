@@ -19,6 +19,7 @@ from schedd._jobs.retry_arguments import store_arguments
 from schedd._jobs.signature import InvalidPayload, to_content
 from schedd._jobs.starts import check_starts
 from schedd._outcomes import UnknownField
+from schedd._steps.errors import StepDeferred
 from schedd._steps.guard import StepGuard
 from schedd._steps.plans import StepPlans
 from schedd._steps.runner import StepRunner
@@ -77,6 +78,13 @@ class JobHandlers:
     def _build_single_handler(self, run: Callable[..., Any]) -> Handler:
         def call(task: WorkerTask, transaction: object = None) -> Any:
             task.transaction = transaction
+            exempt = self._job.options.get("exempt_waits", ())
+            guard = StepGuard(task, exempt, self._warn_of_unknown_wait)
+            if guard.is_open:
+                return run_pass(task, guard)
+            return _repeat_if_deferred(task, lambda: run_pass(task, guard))
+
+        def run_pass(task: WorkerTask, guard: StepGuard) -> Any:
             name, signature = self._job.name, self._job.signature
             with self._reading(task) as payload:
                 if self._job.digest is not None:
@@ -89,8 +97,6 @@ class JobHandlers:
                     this = JobRun(name, "run", args, kwargs, task, named)
                     task._store_arguments = self._store_arguments
             is_final = functools.partial(forbids_retry, self._job.may_retry, task)
-            exempt = self._job.options.get("exempt_waits", ())
-            guard = StepGuard(task, exempt, self._warn_of_unknown_wait)
             plans = StepPlans(task, is_final, guard, has_once=self._store is not None)
             task._steps = StepRunner(task, self._app, plans)
             return self._invoker.invoke(run, this)
@@ -210,3 +216,30 @@ class JobHandlers:
             self._has_warned_of_field = True
             text = "the job %s (%s) runs without its argument %s, which no worker knows"
             logger.warning(text, job.name, task.task_id, field)
+
+
+def _repeat_if_deferred(task: WorkerTask, run_pass: Callable[[], Any]) -> Any:
+    """Runs a pass, and a second one if the first has deferred a step until it knew the job's waits.
+
+    They share their guard, which the first has opened, so the second defers nothing.
+    """
+
+    def repeat() -> Any:
+        task._starts = []
+        return run_pass()
+
+    async def finish(first: Awaitable[object]) -> object:
+        try:
+            return await first
+        except StepDeferred:
+            if not task._steps.plans.may_repeat_pass:
+                raise
+        return await repeat()
+
+    try:
+        returned = run_pass()
+        return finish(returned) if inspect.iscoroutine(returned) else returned
+    except StepDeferred:
+        if not task._steps.plans.may_repeat_pass:
+            raise
+    return repeat()

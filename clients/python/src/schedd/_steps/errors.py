@@ -1,6 +1,8 @@
 """The exceptions of a job's steps."""
 
-from schedd._outcomes import NonRetryableError
+from datetime import timedelta
+
+from schedd._outcomes import NonRetryableError, Snooze
 from schedd._raised import list_grouped
 
 # An exception's causes and members are searched to this depth, since they may be circular.
@@ -38,6 +40,17 @@ class InvalidStep(NonRetryableError):
 
 class StepPending(BaseException):
     """A step has no answer in this attempt. `except Exception` does not catch this."""
+
+
+class StepDeferred(Snooze):
+    """Ends a pass in which a branch of `gather` had a new step while a stored wait was unclaimed.
+
+    The worker usually catches this, and begins the next pass at once, in the same attempt.
+    """
+
+    def __init__(self, step: str) -> None:
+        super().__init__(timedelta(seconds=1))
+        self.step = step
 
 
 def find_failed_step(error: BaseException | None, depth: int = DEPTH_MAX) -> str | None:

@@ -13,7 +13,7 @@ from datetime import timedelta
 from schedd._clock import monotonic
 from schedd._outcomes import Snooze
 from schedd._steps.effects import Pause, Plan
-from schedd._steps.errors import StepPending
+from schedd._steps.errors import StepDeferred, StepPending
 from schedd._steps.order import StepOrder
 from schedd._steps.tickets import Ticket
 from schedd._worker.task import WorkerTask, running_tasks
@@ -38,7 +38,7 @@ class StepFlow:
 
     def fail_branch(self, error: BaseException) -> StepPending:
         """Ends the attempt with this exception, once the other branches can go no further."""
-        if self.failure is None:
+        if self.failure is None or isinstance(self.failure, StepDeferred):
             self.failure = error
         return StepPending()
 

@@ -28,7 +28,13 @@ from schedd._outcomes import (
 from schedd._raised import unwrap_frozen
 from schedd._steps.causes import rebuild_cause
 from schedd._steps.effects import Plan, Request, Work
-from schedd._steps.errors import InvalidStep, StepFailed, StepPending, find_failed_step
+from schedd._steps.errors import (
+    InvalidStep,
+    StepDeferred,
+    StepFailed,
+    StepPending,
+    find_failed_step,
+)
 from schedd._steps.flow import StepFlow
 from schedd._steps.guard import StepGuard
 from schedd._steps.journal import StepJournal, has_ended
@@ -45,8 +51,6 @@ RESULT_BYTES_MAX = 256 * 1024
 ERROR_UTF16_BYTES_MAX = 2 * 512
 # A longer grace would hold a worker's slot longer in each pass of a job with parallel steps.
 GRACE_SECONDS_MAX = 1.0
-# Branches of `gather` that run early lie on each other's stack, which must not overflow.
-EARLY_DEPTH_MAX = 20
 # An operator can fix these fields, for example by creating a queue, so they are retried.
 _FIXABLE_FIELD = re.compile(r"task\.(queue|target|callbacks|payload)\b")
 
@@ -68,12 +72,35 @@ class StepPlans:
         self._forbids_retry = forbids_retry
         self._has_once = has_once
         self._guard = guard
-        self._early_depth = 0
+        self._has_begun_step = False
         self._journal = StepJournal(task._assignment.steps)
         timeout = task.record.attempt_timeout or timedelta.max
         grace_seconds = min(GRACE_SECONDS_MAX, timeout.total_seconds() / 4)
         self.order = StepOrder(self._journal, guard, grace_seconds)
         self.flow = StepFlow(self.order, task)
+
+    @property
+    def may_repeat_pass(self) -> bool:
+        """Whether the job can run again in this attempt, with the steps of the same assignment."""
+        return isinstance(self.flow.failure, StepDeferred) and not self._has_begun_step
+
+    def end_deferred_pass(self, ticket: Ticket) -> Plan:
+        """Gives threads a grace to claim their waits, once the branches of `gather` have run."""
+        if isinstance(deferred := self.flow.failure, StepDeferred):
+            try:
+                yield from self.order.await_required_waits(ticket, deferred.step)
+            except UnknownWait as error:
+                self.flow.stop(error)
+            except StepPending:
+                pass
+            else:
+                self.flow.stop(deferred)
+
+    def refuse_deferred_step(self) -> None:
+        """Call this when the pass is over. Another one would miss the same waits."""
+        with self.order.lock:
+            if isinstance(deferred := self.flow.failure, StepDeferred) and not self._guard.is_open:
+                self.flow.stop(self._guard.refuse(deferred.step))
 
     def take(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
         """Plans a whole step. It raises StepPending if the step has no answer in this pass."""
@@ -98,7 +125,7 @@ class StepPlans:
     def blame(self, error: BaseException) -> Plan:
         """Tells the cluster which step's failure ends the job, so that a redrive retries it."""
         # The job may have met an unknown wait while it was handling a step's failure.
-        name = None if isinstance(error, UnknownWait) else find_failed_step(error)
+        name = None if isinstance(error, (UnknownWait, StepDeferred)) else find_failed_step(error)
         if self._journal.has_claimed(name):
             yield Request("saveStep", {"name": name, "uncaught": True})
 
@@ -198,8 +225,12 @@ class StepPlans:
                     self.order.enqueue(ticket, self._journal.position_of(name))
                 self.order.note_claim(name)
             if stored is None or stored.state == "RETRYING":
+                self._halt_if_deferred()
                 if not self._guard.is_open:
                     yield from self._await_required_waits(ticket, name)
+                with self.order.lock:
+                    self._halt_if_deferred()
+                    self._has_begun_step = True
                 yield from self.order.await_replay(ticket)
                 if kind == "RUN":
                     yield from self.flow.take_slot_back(ticket)
@@ -227,26 +258,26 @@ class StepPlans:
     def _await_required_waits(self, ticket: Ticket, name: str) -> Plan:
         """Lets the other branches ask for the stored waits before a new step begins (CLIENT-63).
 
-        The branches of `gather` take turns in one thread, so those that have not begun run now. If
-        the step keeps other branches from running, nothing can show that a wait is unknown, and it
-        goes ahead. That is so for a blocking step among asyncio tasks, and for a thread or an event
-        loop that a branch of `gather` has started.
+        The branches of `gather` take turns in one thread. The later ones cannot run inside this
+        step, whose caller may hold a lock or a transaction, so the step is deferred: its branch
+        halts, the others show which waits the code knows, and the next pass takes the step.
+
+        A step goes ahead unchecked if it keeps other branches from running and cannot be deferred.
+        That is so for a blocking step among asyncio tasks, and for a thread or an event loop that a
+        branch of `gather` has started.
         """
-        branch = ticket.branch
-        is_in_turn = ticket.mode != "task" and threading.current_thread() is branch.thread
-        while not self._guard.is_open and (unstarted := next(branch.list_unstarted(), None)):
-            if not is_in_turn:
-                return
-            if self._early_depth == EARLY_DEPTH_MAX:
-                raise self.flow.fail_branch(Snooze(timedelta(seconds=1)))
-            self._early_depth += 1
-            try:
-                unstarted.popleft()()
-            finally:
-                self._early_depth -= 1
         if ticket.mode == "inline" and set(self.flow.list_own_tasks()) - {asyncio.current_task()}:
             return
-        yield from self.order.await_required_waits(ticket, name)
+        if not ticket.branch.has_successors:
+            yield from self.order.await_required_waits(ticket, name)
+        elif ticket.mode != "task" and threading.current_thread() is ticket.branch.thread:
+            with self.order.lock:
+                raise self.flow.fail_branch(StepDeferred(name))
+
+    def _halt_if_deferred(self) -> None:
+        """Keeps the assignment's steps current, since the next pass will replay those again."""
+        if isinstance(self.flow.failure, StepDeferred):
+            raise StepPending
 
     def _check_job(self, name: str) -> None:
         if self._has_once:

@@ -10,11 +10,9 @@ import inspect
 import threading
 import time
 import weakref
-from collections import deque
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from contextvars import ContextVar, copy_context
+from contextvars import ContextVar
 from dataclasses import dataclass
-from functools import partial
 from typing import Any
 
 from schedd._async.runtime import await_fully, run_shielded
@@ -62,6 +60,7 @@ class _PlanRun:
 
 
 _gathered: ContextVar[tuple[StepRunner, Branch] | None] = ContextVar("branch", default=None)
+_driver: ContextVar[StepRunner | None] = ContextVar("driver", default=None)
 
 
 class StepRunner:
@@ -84,6 +83,11 @@ class StepRunner:
     def is_interrupted(self) -> bool:
         """Whether a step is ending the attempt of a job that will run again."""
         return self._flow.is_suspended and not isinstance(self._flow.failure, InvalidStep)
+
+    def find_own(self) -> StepRunner:
+        """Returns the runner of the caller's pass. A thread may outlive an attempt's first pass."""
+        driver = _driver.get()
+        return driver if driver is not None and driver._task is self._task else self
 
     def drive(self, function: Callable[[], object]) -> object:
         """Calls a blocking job. If that returns a coroutine, pass it to `adrive`."""
@@ -143,39 +147,26 @@ class StepRunner:
         raise asyncio.CancelledError
 
     def gather(self, functions: Sequence[Callable[[], object]]) -> list[Any]:
-        ticket, unstarted = self._build_blocking_ticket(), deque[Callable[[], None]]()
-        outer, context = ticket.branch, copy_context()
-        branches = [
-            Branch(outer, is_halted=outer.is_halted, unstarted=unstarted) for _ in functions
-        ]
-        results: list[Any] = [None] * len(functions)
-        errors: dict[int, BaseException] = {}
-
-        def run_branch(at: int) -> None:
-            token = _gathered.set((self, branches[at]))
+        ticket, results, errors = self._build_blocking_ticket(), [], []
+        branches = [Branch(ticket.branch, is_halted=ticket.branch.is_halted) for _ in functions]
+        for function, branch in zip(functions, branches, strict=True):
+            branch.has_successors = ticket.branch.has_successors or branch is not branches[-1]
+            token = _gathered.set((self, branch))
             try:
-                results[at] = functions[at]()
+                results.append(function())
             except (Exception, StepPending) as error:
-                errors[at] = error
+                errors.append(error)
             finally:
                 _gathered.reset(token)
-
-        def run_early(at: int) -> None:
-            """Runs inside a step of another branch, whose context variables it must not see."""
-            context.copy().run(run_branch, at)
-
-        unstarted.extend(partial(run_early, at) for at in range(len(functions)))
-        while unstarted:
-            at = len(functions) - len(unstarted)
-            unstarted.popleft()
-            run_branch(at)
         for branch in branches:
             branch.is_joined = True
         if any(branch.is_halted for branch in branches):
+            if ticket.branch.parent is None:
+                self._carry_out(self.plans.end_deferred_pass(ticket), ticket)
             self._carry_out(self._flow.halt(ticket), ticket)
             raise StepPending
         if errors:
-            raise errors[min(errors)]
+            raise errors[0]
         return results
 
     def _find_branch(self) -> Branch:
@@ -206,13 +197,16 @@ class StepRunner:
     @contextlib.contextmanager
     def _overriding_outcome(self) -> Iterator[None]:
         """Replaces the job's outcome if a step has had no answer, even if the job caught that."""
-        flow = self._flow
+        flow, token = self._flow, _driver.set(self)
         try:
             yield
         except Exception, StepPending, asyncio.CancelledError:
             if flow.failure is None and not flow.is_suspended:
                 raise
-        if flow.is_suspended:
+        finally:
+            _driver.reset(token)
+        self.plans.refuse_deferred_step()
+        if flow.is_suspended and flow.failure is None:
             flow.fail_branch(Suspension())
         if flow.failure is not None:
             raise flow.failure

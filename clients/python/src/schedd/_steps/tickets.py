@@ -1,8 +1,6 @@
 """Describes who has asked for a step: in which branch, and from which thread or asyncio task."""
 
 import threading
-from collections import deque
-from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -18,15 +16,8 @@ class Branch:
     is_halted: bool = False
     is_joined: bool = False
     """Whether its `gather` has returned."""
-    unstarted: deque[Callable[[], None]] = field(default_factory=deque)
-    """The branches of its `gather` that have not begun. All of those branches share this queue."""
-
-    def list_unstarted(self) -> Iterator[deque[Callable[[], None]]]:
-        """Yields the queues that are not empty, of its own `gather` and of those around it."""
-        if self.unstarted:
-            yield self.unstarted
-        if self.parent is not None:
-            yield from self.parent.list_unstarted()
+    has_successors: bool = False
+    """Whether later branches, of its `gather` or of one around it, begin only after this one."""
 
     def follows(self, earlier: Branch) -> bool:
         """Returns whether this branch always comes to its steps after those of the earlier one."""
