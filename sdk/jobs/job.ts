@@ -275,7 +275,7 @@ export class Job<
    * Deletes a schedule if it exists. With `cancelRuns`, its unfinished and failed runs are cancelled too. If
    * it belongs to another declared job, the call fails with SCHEDULE_EXISTS.
    *
-   * Resolves with the ids of the runs that are under way, and may still do their work: all
+   * Resolves with the ids of up to 1,000 runs that are under way, and may still do their work: all
    * unfinished ones, or with `cancelRuns` those whose handlers were running.
    */
   async unschedule(id: string, options: { readonly cancelRuns?: boolean } = {}): Promise<string[]> {

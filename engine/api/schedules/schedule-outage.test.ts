@@ -120,3 +120,20 @@ test('a search for the next time that gives up says so, and goes on', async (t) 
 interface Explained {
   readonly explanations: readonly { readonly code: string; readonly message: string }[]
 }
+
+for (const cancelTasks of [false, true]) {
+  test(`a deletion names a run that its schedule no longer lists (cancel: ${cancelTasks})`, async (t) => {
+    const { fixture } = await start(t)
+    const catchup = { mode: 'CATCHUP_MODE_ALL', maxCatchupRuns: 10_000, window }
+    const overlapPolicy = 'OVERLAP_POLICY_ALLOW_ALL'
+    await createTestSchedule(fixture, { spec: everySecond, catchup, overlapPolicy })
+    await fixture.pass(1_000)
+    const [oldest = ''] = (await get(fixture)).runningTaskIds
+    await fixture.pass(1_100_000)
+    await fixture.run(oldest)
+    const request = { scheduleId: 's', cancelTasks }
+    const deleted = await fixture.schedules<{ runningTaskIds: string[] }>('DeleteSchedule', request)
+    assert.equal(deleted.runningTaskIds[0], oldest)
+    assert.equal(deleted.runningTaskIds.length, cancelTasks ? 1 : 1_000)
+  })
+}

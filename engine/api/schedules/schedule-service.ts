@@ -17,7 +17,7 @@ import {
   writeSchedule,
 } from './schedule-calls.ts'
 import { unnamedMemoryMs } from '../tasks/task-actions.ts'
-import { cancelFailedRuns, cancelUnlistedRuns } from './unlisted-runs.ts'
+import { cancelFailedRuns, cancelUnlistedRuns, findUnlistedRuns } from './unlisted-runs.ts'
 import { createSchedule } from './schedule-creation.ts'
 import { assertNoOtherOwner } from './schedule-owner.ts'
 import { readInFlightAttempt, updateSchedule } from './schedule-update.ts'
@@ -28,6 +28,8 @@ type Remove = Extract<Command, { type: 'RemoveSchedule' }>
 const deleteTriesMax = 30
 /** How long a shard recognises a repeated deletion. */
 const deletionMemoryMs = 3_600_000
+/** The maximum length of the answer's `running_task_ids`. */
+const runsNamedMax = 1_000
 
 export const scheduleWriteMethods: ScheduleMethods = {
   CreateSchedule: createSchedule,
@@ -53,14 +55,13 @@ async function deleteSchedule(
   }
   if (jobId === '' && jobQueue !== '') v.add('job_queue', 'is only for a call that has a job_id')
   v.check()
-  const needsRead = request.cancelTasks || jobId !== ''
   // A deploy cancels the runs that no code can take any more, but leaves dead letters to a person.
   const endsDeadLetters = request.cancelTasks && call.isApplied !== true
   const runs = { key: name.key, handler: jobId }
   const cancelFailed = async (): Promise<number> =>
     endsDeadLetters ? await cancelFailedRuns(context, runs, deadlineOf(context, call)) : 0
   for (let tries = 1; ; tries += 1) {
-    const before = needsRead ? (await tryReadSchedule(context, name, call))?.schedule : undefined
+    const before = (await tryReadSchedule(context, name, call))?.schedule
     if (jobId !== '' && before !== undefined)
       await assertNoOtherOwner(context, before, { handler: jobId, queue: jobQueue }, call)
     const sent = jobId === '' ? command : restrictTo(before, command)
@@ -72,13 +73,20 @@ async function deleteSchedule(
       return { cancelledCount: await cancelFailed(), inFlightAttempt: null, runningTaskIds: [] }
     const { changedCount = 0, runningTasks = [] } = requireAccepted(written)
     let cancelledCount = changedCount
-    if (request.cancelTasks && before !== undefined) {
-      const deadlineMs = deadlineOf(context, call)
-      cancelledCount += await afterWrite(cancelUnlistedRuns(context, before, deadlineMs))
+    let unlisted: readonly string[] = []
+    const deadlineMs = deadlineOf(context, call)
+    if (before !== undefined && request.cancelTasks) {
+      const cancelled = await afterWrite(cancelUnlistedRuns(context, before, deadlineMs))
+      cancelledCount += cancelled.count
+      unlisted = cancelled.inFlight
+    } else if (before !== undefined) {
+      unlisted = await afterWrite(findUnlistedRuns(context, before, runsNamedMax, deadlineMs))
     }
+    // A record lists its newest runs, so the others come first: they are the likeliest to be running.
+    const running = [...new Set([...unlisted, ...runningTasks])].slice(0, runsNamedMax)
     cancelledCount += await afterWrite(cancelFailed())
     const inFlightAttempt = await readInFlightAttempt(context, written, call)
-    return { cancelledCount, inFlightAttempt, runningTaskIds: runningTasks.map(idOf) }
+    return { cancelledCount, inFlightAttempt, runningTaskIds: running.map(idOf) }
   }
 }
 

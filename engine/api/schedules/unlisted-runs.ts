@@ -1,4 +1,4 @@
-// Cancels the runs that are missing from a schedule's record. The record lists only a limited
+// Finds the runs that are missing from a schedule's record. The record lists only a limited
 // number of unfinished runs, which the state machine cancels when the schedule is deleted. This
 // file finds the rest, and the dead letters, by scanning the shard's tasks.
 
@@ -12,21 +12,50 @@ import { buildCancelCommand, buildNamedCancelCommand } from '../tasks/calls/task
 
 /** The maximum number of tasks that one page scans. Its matches are cancelled in one log entry. */
 const scanMax = 5_000
-const cancelledPerPage = 200
+const runsPerPage = 200
 
-/** Returns the number of cancelled runs. */
-export async function cancelUnlistedRuns(
+export interface CancelledRuns {
+  readonly count: number
+  /** The keys of those that had an attempt in flight. */
+  readonly inFlight: readonly string[]
+}
+
+interface RunSelection {
+  /** The schedule's key. */
+  readonly key: string
+  readonly filter: TaskFilter
+}
+
+export function cancelUnlistedRuns(
   context: ShardContext,
   schedule: ScheduleRecord,
   deadlineMs: number,
-): Promise<number> {
+): Promise<CancelledRuns> {
+  return cancelRuns(context, selectUnlistedRuns(schedule), buildCancelCommand, deadlineMs)
+}
+
+/** Returns the keys of the first `countMax` unfinished runs. Listed ones may be among them. */
+export async function findUnlistedRuns(
+  context: ShardContext,
+  schedule: ScheduleRecord,
+  countMax: number,
+  deadlineMs: number,
+): Promise<string[]> {
+  const keys: string[] = []
+  for await (const page of scanRuns(context, selectUnlistedRuns(schedule), deadlineMs)) {
+    keys.push(...page)
+    if (keys.length >= countMax) break
+  }
+  return keys.slice(0, countMax)
+}
+
+function selectUnlistedRuns(schedule: ScheduleRecord): RunSelection {
   const { runningCount, runs } = lifeOf(schedule)
   const id = idOf(schedule.key)
   const states = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] as const
   // A schedule never lists the copies of its runs, but their ids have a prefix of their own.
   const idPrefix = runningCount > runs.length ? id : buildCopyPrefix(id)
-  const runsToCancel = { key: schedule.key, filter: { idPrefix, states } }
-  return await cancelRuns(context, runsToCancel, buildCancelCommand, deadlineMs)
+  return { key: schedule.key, filter: { idPrefix, states } }
 }
 
 /**
@@ -34,39 +63,55 @@ export async function cancelUnlistedRuns(
  * record, because they may outlive a schedule that has finished. With a `handler`, it leaves the
  * runs of other jobs alone.
  */
-export function cancelFailedRuns(
+export async function cancelFailedRuns(
   context: ShardContext,
   { key, handler = '' }: { readonly key: string; readonly handler?: string },
   deadlineMs: number,
 ): Promise<number> {
   const ofJob = handler === '' ? {} : { target: handler }
   const filter = { idPrefix: `${idOf(key)}@`, states: ['FAILED'], ...ofJob } as const
-  return cancelRuns(context, { key, filter }, buildNamedCancelCommand, deadlineMs)
+  return (await cancelRuns(context, { key, filter }, buildNamedCancelCommand, deadlineMs)).count
 }
 
 async function cancelRuns(
   context: ShardContext,
-  runs: { readonly key: string; readonly filter: TaskFilter },
+  runs: RunSelection,
   buildCommand: typeof buildNamedCancelCommand,
   deadlineMs: number,
-): Promise<number> {
-  const { router } = context
+): Promise<CancelledRuns> {
+  const { shard } = locate(context, namespaceOf(runs.key), idOf(runs.key))
+  const inFlight: string[] = []
+  let count = 0
+  for await (const keys of scanRuns(context, runs, deadlineMs)) {
+    const request = buildWriteRequest(keys.map((key) => buildCommand(key, unconditional)))
+    const { outcomes } = await context.router.call(shard, 'write', request, deadlineMs)
+    for (const [at, key] of keys.entries()) {
+      const outcome = outcomes[at]
+      if (outcome?.ok !== true || outcome.repeated) continue
+      count += 1
+      if (outcome.inFlightAttempt !== undefined) inFlight.push(key)
+    }
+  }
+  return { count, inFlight }
+}
+
+/** Yields the keys of the selected runs, in pages that are not empty. */
+async function* scanRuns(
+  context: ShardContext,
+  runs: RunSelection,
+  deadlineMs: number,
+): AsyncGenerator<string[]> {
   const { namespace, id, shard } = locate(context, namespaceOf(runs.key), idOf(runs.key))
   const filter = { ...runs.filter, scheduleId: id }
-  const list = { kind: 'task' as const, namespace, scanMax, limit: cancelledPerPage, filter }
-  let cancelled = 0
+  const list = { kind: 'task' as const, namespace, scanMax, limit: runsPerPage, filter }
   for (let afterId: string | undefined = ''; afterId !== undefined;) {
-    const page: ListAnswer = await router.call(
+    const page: ListAnswer = await context.router.call(
       shard,
       'list',
       { ...list, afterId, stale: false },
       deadlineMs,
     )
-    const commands = page.tasks.map(({ key }) => buildCommand(key, unconditional))
     afterId = page.nextAfterId
-    if (commands.length === 0) continue
-    const { outcomes } = await router.call(shard, 'write', buildWriteRequest(commands), deadlineMs)
-    cancelled += outcomes.filter((outcome) => outcome.ok && !outcome.repeated).length
+    if (page.tasks.length > 0) yield page.tasks.map(({ key }) => key)
   }
-  return cancelled
 }

@@ -123,7 +123,7 @@ function createScheduleStep(
 
 async function scanEach(
   schedules: readonly ScheduleRecord[],
-  scan: (schedule: ScheduleRecord) => Promise<number>,
+  scan: (schedule: ScheduleRecord) => Promise<unknown>,
 ): Promise<void> {
   for (let from = 0; from < schedules.length; from += scansAtOnce)
     await Promise.all(schedules.slice(from, from + scansAtOnce).map(scan))
