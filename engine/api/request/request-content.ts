@@ -8,7 +8,7 @@ import { hashContent } from '#engine/kernel/hash'
 
 /** The fields that 0.8.0 lacked, by the name of the field that holds their message. */
 const newerFields: ReadonlyMap<string, readonly string[]> = new Map([
-  ['request', ['newIdempotencyKey', 'jobId', 'jobQueue']],
+  ['request', ['newIdempotencyKey', 'jobId', 'jobQueue', 'hasRunBefore']],
   [
     'task',
     ['renewedIdempotencyKey', 'contentInDoubt', 'snoozed', 'steps', 'remembered', 'pauseReason'],
