@@ -12,16 +12,16 @@ test('a reported step is listed until it has an outcome, and after its attempt h
   shard.apply({ type: 'CreateTask', ...buildWriteTarget('job'), definition })
   shard.grant('job', 'worker')
   const { key, number: task, lease } = shard.task('job')
-  const token = lease?.token ?? 0
+  const { token = 0, grantedAtMs = 0 } = lease ?? {}
   const list = (): string[] =>
     listStepsToWire(shard.task('job'), false).map(({ name, state }) => `${name} ${state}`)
-  const steps = ['a', 'b'].map((name, at) => ({ name, startedAtMs: 1 + at }))
+  const steps = ['a', 'b'].map((name, at) => ({ name, startedAtMs: grantedAtMs + at }))
   const items = [{ task, token, started: true, output: { done: 0, total: 0, log: [], steps } }]
   shard.apply({ type: 'TouchLeases', sessionId: 1, items })
   assert.deepEqual(list(), ['a STEP_STATE_RUNNING', 'b STEP_STATE_RUNNING'])
 
   const blank = { result: new Uint8Array(0), error: '', errorType: '', task: '', log: [] }
-  const times = { startedAtMs: 1, endedAtMs: 5 }
+  const times = { startedAtMs: grantedAtMs, endedAtMs: grantedAtMs + 5 }
   const step = { ...blank, ...times, name: 'a', kind: 'RUN', state: 'COMPLETED' } as const
   shard.apply({ type: 'SaveStep', key, token, step, child: undefined })
   shard.run('job', 'TIMED_OUT')
