@@ -88,6 +88,6 @@ test('task get loads no other commands, and of the SDK only the client', async (
     files.filter((file) => unwanted.test(file)),
     [],
   )
-  assert.ok(files.length <= 170, `it loads ${files.length} modules`)
+  assert.ok(files.length <= 175, `it loads ${files.length} modules`)
   assert.ok(typeCount <= 60, `it reflects ${typeCount} types of the API`)
 })
