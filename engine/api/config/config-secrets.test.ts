@@ -91,3 +91,11 @@ test('callbacks whose URLs differ only in a secret each keep their own', () => {
   const left = { callbacks: [completed] }
   assert.deepEqual(applied(withoutSecrets(left), before), left)
 })
+
+test('a callback does not inherit the secret of its deleted twin', () => {
+  const second = calling('https://a.test/x?token=B')
+  const before = { callbacks: [calling('https://a.test/x?token=A'), second] }
+  assert.deepEqual(applied(withoutSecrets({ callbacks: [second] }), before), [
+    'schedule.callbacks[0].target.webhook.url',
+  ])
+})

@@ -38,7 +38,8 @@ export function restoreSecrets(
   before: Message | undefined,
   { v, path }: { readonly v: Violations; readonly path: string },
 ): Message {
-  const known = listHolders(before)
+  const holders = listHolders(before)
+  const known = { holders, hasLostOne: listHolders(message).length < holders.length }
   const refuse = (holder: Holder, field: string, why: string): void => {
     const steps = [path, ...holder.path.map(snakeCase), field]
     v.add(steps.join('.').replaceAll(/\.(\d+)(?=\.)/g, '[$1]'), why)
@@ -73,10 +74,10 @@ const leftOut = 'was left out of the export, and there is none for this receiver
 /**
  * Finds the stored value for the same address, or for the same position in the definition if only
  * the URL's path or query has changed. Callbacks may share an address and differ in their secrets.
- * Those are told apart by their events, and then by their position.
+ * Those are told apart by their events, and then by their position, unless the file has removed one.
  */
 function findStoredSecret(
-  known: readonly Holder[],
+  { holders: known, hasLostOne }: { readonly holders: Holder[]; readonly hasLostOne: boolean },
   wanted: Holder,
   read: {
     readonly addressOf: (part: Message) => string
@@ -91,7 +92,8 @@ function findStoredSecret(
     ({ part, path }) =>
       path.join() === wanted.path.join() && originOf(part) === originOf(wanted.part),
   )
-  const candidates = [same, same.filter(({ events }) => events === wanted.events), here]
+  const candidates = [same, same.filter(({ events }) => events === wanted.events)]
+  if (!hasLostOne || valuesOf(same).length === 0) candidates.push(here)
   return candidates.map(valuesOf).find((values) => values.length === 1)?.[0]
 }
 
