@@ -16,6 +16,21 @@ export function hideSecretParameters(url: string, placeholder: string): string {
   )
 }
 
+/** Keys and codes that are shorter than this are taken for data, as in `zip_code=10115`. */
+const secretCodeLengthMin = 16
+
+/**
+ * Hides the secrets in a URL that a worker or a callback's receiver gets. Unlike an export's, these
+ * values cannot be put back, so a short key or code stays.
+ */
+export function hideSecretsFromReceiver(url: string): string {
+  return mapParameters(url, ({ name, value }) => {
+    const isShort = value.length < secretCodeLengthMin
+    const isData = isShort && !secretPart.test(name) && /(?:key|code)s?$/i.test(name)
+    return value === '' || isData || !isSecretName(name) ? value : '(hidden)'
+  })
+}
+
 export interface Parameter {
   readonly name: string
   readonly value: string

@@ -64,6 +64,15 @@ test('secrets reach the request that they are for, and callers that may edit the
   assert.match(event, /\?n=7&token=\(hidden\)/)
 })
 
+test('a receiver sees a short key or code in a URL, but no long one', () => {
+  const url = `https://a.test/?zip_code=10115&key=order-7&apiKey=k1&code=${'x'.repeat(40)}`
+  const view = { shard: 1, clockMs: 0, full: true, isForReceiver: true }
+  assert.equal(
+    taskToWire(taskWith({ webhook: { url } }), view).target?.webhook?.url,
+    'https://a.test/?zip_code=10115&key=order-7&apiKey=(hidden)&code=(hidden)',
+  )
+})
+
 // If this broke, investigating a worker's failure would require that worker's own log.
 test('a failed attempt says where it happened, in the full view', () => {
   const violations = new Violations()

@@ -1,6 +1,6 @@
 // Converts task and attempt records to the messages of the public API, and to callback payloads.
 
-import { hideSecretParameters } from '#engine/kernel/secret-names'
+import { hideSecretsFromReceiver } from '#engine/kernel/secret-names'
 import { withoutInputForm } from '#engine/kernel/input-form'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
@@ -208,7 +208,7 @@ function targetToWire(
   const { webhook, queue } = target
   if (webhook) {
     // One receiver must not learn the token of another, such as a chat that is told of a failure.
-    const url = view.isForReceiver ? hideSecretParameters(webhook.url, '(hidden)') : webhook.url
+    const url = view.isForReceiver ? hideSecretsFromReceiver(webhook.url) : webhook.url
     return { ...target, webhook: { ...webhook, url, headers: {} } }
   }
   return queue ? { ...target, queue: { ...queue, headers: {} } } : target
