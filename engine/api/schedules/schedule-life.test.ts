@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { WireTimestamp } from '#engine/kernel/wire-time'
-import { nextTurn } from '#engine/testing/solo-raft-group'
+import { until } from '#engine/testing/solo-raft-group'
 import {
   at,
   get,
@@ -166,17 +166,17 @@ test('a backfill runs what did not run, counts before, and can be repeated', asy
     })
     fixture.operate()
     const { operationId } = (await asked).operation
-    for (let turn = 0; turn < 2_000; turn += 1) {
+    await until(() => {
       fixture.operate()
-      await nextTurn()
       fixture.shard.clock.pass(100)
-      const answer = fixture.ask<{ operation: Operation }>('OperationService/GetOperation', {
-        operationId,
-      })
-      const { operation } = await answer
-      if (operation.state === 'OPERATION_STATE_SUCCEEDED') return operation
-    }
-    throw new Error('the backfill comes to an end')
+      return Boolean(fixture.operation(operationId)?.endTime)
+    })
+    const { operation } = await fixture.ask<{ operation: Operation }>(
+      'OperationService/GetOperation',
+      { operationId },
+    )
+    assert.equal(operation.state, 'OPERATION_STATE_SUCCEEDED')
+    return operation
   }
   const overrides = { labels: { why: 'backfill' } }
   const done = await backfill({ overrides })
