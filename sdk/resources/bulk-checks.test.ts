@@ -44,12 +44,12 @@ test('a filter whose parts are all empty is refused', async () => {
 })
 
 test('a time range without an end is refused', async () => {
-  for (const endTime of [{ until: undefined }, { from: null }, {}, new Date('2027-01-01')].map(
-    untyped,
-  )) {
+  for (const endTime of [{ until: undefined }, { from: null }, {}].map(untyped)) {
     await refused(queues.purgeDeadLetters({ endTime }), /endTime: says nothing/)
     await refused(queues.purgeDeadLetters({ queue: 'a', endTime }), /endTime: says nothing/)
   }
+  const endTime = untyped(new Date('2027-01-01'))
+  await refused(queues.purgeDeadLetters({ endTime }), /endTime: is of the class Date/)
 })
 
 test('an empty part beside a filled part is refused', async () => {
