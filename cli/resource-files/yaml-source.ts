@@ -223,7 +223,7 @@ function convertScalar({ value, source }: Scalar, meant: ReturnType<MeantAt>): V
   if (!/^[-+]?\d+$/.test(typed)) return value
   // ProtoJSON writes 64-bit fields as strings, with all their digits.
   if (meant !== 'json') return typed
-  return 'rawJSON' in JSON ? (JSON.rawJSON(String(BigInt(typed))) as unknown as Value) : undefined
+  return JSON.rawJSON(String(BigInt(typed))) as unknown as Value
 }
 
 // ------------------------------------------------------------------------------------------- hints

@@ -111,7 +111,7 @@ export function Form(props: FormProps): ComponentChildren {
             class: isDangerous ? 'main dangerous' : 'main',
             'aria-disabled': isBusy,
             // The second half of a double click would confirm a warning that nobody has read.
-            onClick: (event) => event.detail > 1 && event.preventDefault(),
+            onClick: (event: MouseEvent) => event.detail > 1 && event.preventDefault(),
           },
           button,
         ),

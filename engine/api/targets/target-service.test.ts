@@ -60,7 +60,10 @@ test('an answer disables its own URL and credential, until somebody enables it (
   targets.disable(at, { taskId: 't-1', reason: 'the receiver answered 410' })
   await turn()
   const refusal = targets.refusalOf(at) ?? ''
-  assert.match(refusal, /disabled since .* by the answer to task t-1: .*410; .*schedctl target enable/)
+  assert.match(
+    refusal,
+    /disabled since .* by the answer to task t-1: .*410; .*schedctl target enable/,
+  )
   const same = { ...at, url: 'HTTPS://HOOKS.example:443/services/./a#part' }
   assert.notEqual(targets.refusalOf(same), undefined, 'however it is written')
   const others = [
