@@ -1,6 +1,7 @@
 // Finds the settings of a schedule under which it would lose runs although nothing fails.
 //   SCHEDULE-46. A new schedule or an update with such settings is refused. A stored schedule that
-//       has them keeps running and can be changed otherwise, with the warning RUNS_LOST.
+//       has them keeps running and can be changed otherwise, with the warning RUNS_LOST. An update
+//       does not copy a default of the queue that would lose runs, but keeps the earlier one.
 
 import { Violations } from '#engine/kernel/violations'
 import { followsStartDeadline } from '#engine/leader/schedules/catchup-window'
@@ -11,10 +12,13 @@ import type { Warning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
 import { checkSqsPayload } from '../tasks/input/sqs-payload.ts'
 
+export type QueueDefault = 'jitter' | 'startDeadline'
+
 export interface Defined {
   readonly policy: SchedulePolicy
   readonly template: TaskDefinition
   readonly times: ScheduleTimes
+  readonly inherited?: readonly QueueDefault[]
 }
 
 export function findLostRuns(defined: Defined, nowMs: number): Warning[] {
@@ -24,17 +28,35 @@ export function findLostRuns(defined: Defined, nowMs: number): Warning[] {
 /** Returns the violations of SCHEDULE-46. `before` is the stored schedule, if there is one. */
 export function checkLostRuns(defined: Defined, nowMs: number, before?: Defined): Violations {
   const v = new Violations()
-  const known = before === undefined ? [] : findLostRuns(before, nowMs)
-  for (const { field, message } of findLostRuns(defined, nowMs)) {
-    // An export fills in the window of one day that was the default, so nobody may have chosen it.
-    const isDefault = defined.policy.catchupWindowMs === apiLimits.catchupWindowMsDefault
-    if (field === catchUpField && isDefault) continue
-    if (!known.some((one) => one.message === message)) v.add(field, message)
+  for (const { field, message } of findNewLosses(defined, nowMs, before)) {
+    const isOfQueue = field === jitterField && defined.inherited?.includes('jitter')
+    v.add(field, isOfQueue ? `comes from the queue unless it is set, and ${message}` : message)
   }
   checkSqsPayload(v, 'schedule.task_template.', defined.template.spec, before?.template.spec)
   return v
 }
 
+/** Lists the defaults that the schedule has left to its queue all along, and that now lose runs. */
+export function listHarmfulDefaults(
+  after: Defined,
+  nowMs: number,
+  before: Defined,
+): QueueDefault[] {
+  return findNewLosses(after, nowMs, before)
+    .map(({ field }): QueueDefault => (field === jitterField ? 'jitter' : 'startDeadline'))
+    .filter((name) => before.inherited?.includes(name) && after.inherited?.includes(name))
+}
+
+function findNewLosses(defined: Defined, nowMs: number, before: Defined | undefined): Warning[] {
+  const known = before === undefined ? [] : findLostRuns(before, nowMs)
+  // An export fills in the window of one day that was the default, so nobody may have chosen it.
+  const isDefault = defined.policy.catchupWindowMs === apiLimits.catchupWindowMsDefault
+  return findLostRuns(defined, nowMs)
+    .filter(({ field }) => !(field === catchUpField && isDefault))
+    .filter(({ message }) => !known.some((one) => one.message === message))
+}
+
+const jitterField = 'schedule.jitter'
 const catchUpField = 'schedule.catchup.mode'
 
 /**
@@ -53,7 +75,7 @@ function checkJitterOverlap({ policy, times }: Defined, nowMs: number): Warning[
   const message =
     `delays a run by ${isRandom ? 'up to ' : ''}${describeDuration(jitterMs)}, beyond later ` +
     `occurrences, so the overlap policy ${fate}; shorten it, or use ALLOW_ALL`
-  return [{ code: 'RUNS_LOST', field: 'schedule.jitter', message }]
+  return [{ code: 'RUNS_LOST', field: jitterField, message }]
 }
 
 function checkCatchUpDeadline({ policy, template: { startDeadlineMs } }: Defined): Warning[] {

@@ -92,3 +92,26 @@ test('SCHEDULE-46: settings that lose runs are refused, unless they are stored',
   assert.partialDeepStrictEqual(warnings, [{ code: 'RUNS_LOST' }])
   await assert.rejects(update({ jitter: { ...jitter, max: seconds(120) } }), /schedule.jitter/)
 })
+
+test("SCHEDULE-46: a queue's new defaults neither refuse an update nor lose its runs", async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  await fixture.ask('QueueService/CreateQueue', { queue: { queueId: 'q' } })
+  const schedule = {
+    scheduleId: 's',
+    spec: everyMinute,
+    catchup: { mode: 'CATCHUP_MODE_ALL', window: seconds(7_200) },
+    taskTemplate: { ...template, queue: 'q' },
+  }
+  const send = (changes: object = {}) =>
+    fixture.schedules<{ warnings: Warning[] }>('UpdateSchedule', {
+      schedule: { ...schedule, ...changes },
+      allowMissing: true,
+    })
+  await send()
+  const queue = { queueId: 'q', jitter, startDeadline: seconds(600) }
+  await fixture.ask('QueueService/UpdateQueue', { queue })
+
+  assert.deepEqual((await send()).warnings, [])
+  await assert.rejects(send({ jitter }), /schedule.jitter: delays/)
+  await assert.rejects(send({ scheduleId: 'new' }), /schedule.jitter: comes from the queue/)
+})

@@ -5,7 +5,7 @@ import { clampToMinimumRetention, resolveRetentions } from '#engine/catalog/rete
 import { defaultQueue } from '#engine/kernel/default-names'
 import type { FieldViolation } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
+import { durationMs, timestampMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { validateNewDefinition, SpecError } from '#engine/schedule/index'
 import { compileScheduleTimes, type ScheduleTimes } from '#engine/leader/schedules/schedule-times'
@@ -51,6 +51,7 @@ import { parseCallbacks, parseTaskDefinition, scheduleEvents } from '../tasks/in
 import { addedSecrets } from '../tasks/input/webhook-references.ts'
 import { resolveCatchup } from './catchup-bounds.ts'
 import type { ScheduleContext } from './schedule-calls.ts'
+import type { QueueDefault } from './lost-runs.ts'
 import { toSubmittedSchedule } from './schedule-output.ts'
 import { describeZoneAbbreviation } from './schedule-warnings.ts'
 
@@ -63,19 +64,26 @@ export interface CheckedSchedule {
   readonly jobWarnings: readonly Warning[]
   /** The catch-up policy without its defaults, which depend on the schedule that exists. */
   readonly givenCatchup: ScheduleMessage['catchup']
+  /** The settings that the schedule leaves to its queue. */
+  readonly inherited: readonly QueueDefault[]
+}
+
+interface Subject extends Located {
+  readonly nowMs: number
+  /** The stored schedule, if this is an update. */
+  readonly before?: ScheduleRecord
+  /** The defaults that stay as `before` has copied them, whatever its queue says now. */
+  readonly kept?: readonly QueueDefault[]
 }
 
 const noBytes = new Uint8Array(0)
 const path = 'schedule.'
 const templatePath = `${path}task_template.`
 
-/**
- * Validates a schedule, and throws one error with all violations. For an update, `subject.before`
- * is the stored schedule.
- */
+/** Validates a schedule, and throws one error with all violations. */
 export async function checkSchedule(
   context: ScheduleContext,
-  subject: Located & { readonly nowMs: number; readonly before?: ScheduleRecord },
+  subject: Subject,
   given: ScheduleMessage,
   call: CallContext,
 ): Promise<CheckedSchedule> {
@@ -108,7 +116,7 @@ export async function checkSchedule(
   checkPolicies(message, v)
   checkCalendars(context, v, namespace, message)
   checkReferences(context, references, { violations: v, path: templatePath })
-  const { jitter: inherited, ...task } = inherit(context, namespace, own)
+  const { jitter: inherited, ...task } = keepDefaults(inherit(context, namespace, own), subject)
   const template = parseTaskDefinition(task, { ...input, path: templatePath })
   const callbacks = parseScheduleCallbacks(message, task, input)
   const jitter = message.jitter ?? inherited
@@ -142,6 +150,27 @@ export async function checkSchedule(
     times,
     jobWarnings: disputeWarnings(templatePath, own),
     givenCatchup: given.catchup,
+    inherited: listInherited(message.jitter, own.startDeadline),
+  }
+}
+
+export function listInherited(jitter: unknown, startDeadline: unknown): QueueDefault[] {
+  const inherited: QueueDefault[] = []
+  if (!jitter) inherited.push('jitter')
+  if (!startDeadline) inherited.push('startDeadline')
+  return inherited
+}
+
+function keepDefaults(task: WireTask, { before, kept = [] }: Subject): WireTask {
+  if (before === undefined || kept.length === 0) return task
+  const { maxMs, isRandom } = decodeSchedule(before.spec).jitter
+  const { startDeadlineMs } = before.template
+  const mode = isRandom ? 'JITTER_MODE_RANDOM' : 'JITTER_MODE_STABLE'
+  const startDeadline = startDeadlineMs === 0 ? null : toDuration(startDeadlineMs)
+  return {
+    ...task,
+    ...(kept.includes('jitter') && { jitter: maxMs ? { max: toDuration(maxMs), mode } : null }),
+    ...(kept.includes('startDeadline') && { startDeadline }),
   }
 }
 

@@ -20,7 +20,7 @@ import { listRunWarnings } from '../tasks/input/content-warnings.ts'
 import { describeInFlightAttempt } from '../tasks/calls/task-calls.ts'
 import { warnOfCalendars } from './calendar-warnings.ts'
 import { dropDefaultsOfOldMode } from './catchup-bounds.ts'
-import { checkLostRuns } from './lost-runs.ts'
+import { checkLostRuns, listHarmfulDefaults } from './lost-runs.ts'
 import {
   requireAccepted,
   requireWrittenSchedule,
@@ -35,7 +35,7 @@ import {
   writeSchedule,
   type WrittenSchedule,
 } from './schedule-calls.ts'
-import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
+import { type CheckedSchedule, checkSchedule, listInherited } from './schedule-input.ts'
 import { toSubmittedSchedule, runsLeft } from './schedule-output.ts'
 import { assertMayReplace } from './schedule-owner.ts'
 import { warnOfOldTarget, warnOfSkippedPause } from './schedule-warnings.ts'
@@ -132,14 +132,20 @@ async function checkUpdate(
   const nowMs = context.clock.wallMs()
   const v = new Violations()
   const mask = updateMask?.paths ?? []
-  const change = { current: toSubmittedSchedule(schedule), changes, mask, nowMs }
+  const current = toSubmittedSchedule(schedule)
+  const change = { current, changes, mask, nowMs }
   const merged = keepInputForm(schedule, mergeMasked(v, { message: 'Schedule', ...change }))
   v.check()
   const given = dropDefaultsOfOldMode(schedule, merged, changes.catchup)
-  const checked = await checkSchedule(context, { ...read, before: schedule, nowMs }, given, call)
+  const subject = { ...read, before: schedule, nowMs }
+  let checked = await checkSchedule(context, subject, given, call)
   if (allowMissing) await assertMayReplace(context, schedule, checked.template, call)
   const times = tryCompileTimes(context, schedule)
-  const stored = times && { template: schedule.template, policy: lifeOf(schedule).policy, times }
+  const inherited = listInherited(current.jitter, current.taskTemplate?.startDeadline)
+  const { policy } = lifeOf(schedule)
+  const stored = times && { template: schedule.template, policy, times, inherited }
+  const kept = stored ? listHarmfulDefaults(checked, nowMs, stored) : []
+  if (kept.length > 0) checked = await checkSchedule(context, { ...subject, kept }, given, call)
   checkLostRuns(checked, nowMs, stored).check()
   // A declaration lists all its times, also those that have passed by the time of its deploy.
   if (!allowMissing && call.isApplied !== true) {
