@@ -17,6 +17,9 @@ import {
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 
+const howToChoose =
+  'Give its id to "schedd restore" as --backup-id, or to "schedctl backup restore" as the argument'
+
 /**
  * Returns why the newest backup is in doubt and what to type, or undefined if it is certain.
  * `candidates` are the backups of one cluster name, in the order of `orderBackups`.
@@ -32,8 +35,8 @@ export async function explainRivalBackup(
   if (furthest !== undefined && compareByLog(furthest, newest) < 0) {
     return (
       `it is not clear which backup is the newest: ${newest.backupId} is dated later, but ` +
-      `${furthest.backupId} is further in the log. Choose with --backup-id: the first if the ` +
-      'server was reverted or the cluster created again, and the second if a clock was wrong'
+      `${furthest.backupId} is further in the log. Choose the first if the server was reverted ` +
+      `or the cluster created again, and the second if a clock was wrong. ${howToChoose}`
     )
   }
   if (!isInFuture(newest.createdMs, nowMs)) return undefined
@@ -44,7 +47,7 @@ export async function explainRivalBackup(
     `it is not clear which backup is the newest: ${newest.backupId} is dated in the future, so ` +
     `${plausible.backupId} may have been taken after it. If the server was reverted since, move ` +
     'the backups and archive folders with future dates out of the location. Otherwise choose ' +
-    'the first with --backup-id'
+    `the first. ${howToChoose}`
   )
 }
 
