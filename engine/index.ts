@@ -5,12 +5,12 @@ import { getHeapStatistics } from 'node:v8'
 import { pause, systemClock } from '#base/clock'
 import { listStartupWarnings } from '#engine/api/access/start-warnings'
 import { type GatewayOptions, RestGateway } from '#engine/api/rest/gateway'
+import { RequestTurns } from '#engine/api/rest/request-turns'
 import { Routes } from '#engine/api/rest/routes'
 import { type PublicServer, serviceNames, startPublicServer } from '#engine/server/server'
 import { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
 import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { NodeConfig } from '#engine/kernel/config'
-import { MessageBudget } from '#engine/kernel/load/message-budget'
 import { assertMayStart } from '#engine/node/config/start-refusals'
 import { readMemoryPlan } from '#engine/kernel/memory-plan'
 import { version } from '#engine/kernel/version'
@@ -96,7 +96,7 @@ async function serve(
   try {
     const answer: GatewayOptions['answer'] = (path, request, call) =>
       calls.answer(path, request, call)
-    const requests = new MessageBudget(node.clock)
+    const requests = new RequestTurns(node.clock, calls.isAuthentic)
     const gateway = { routes: new Routes(serviceNames), answer, requests, onError }
     const [api, signIn] = [new RestGateway(gateway), new SignInRoutes(node, gateway)]
     const { refusals, gatewayAuditor } = calls

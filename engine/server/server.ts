@@ -269,6 +269,8 @@ export interface PublicServer {
     request: object,
     call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'onSent' | 'userAgent'>,
   ): Promise<object>
+  /** Without access control, every caller counts as authentic. */
+  readonly isAuthentic: (proof: Proof) => Promise<boolean>
   /** Logs the calls that access control refuses. It is undefined if access control is off. */
   readonly refusals: Refusals | undefined
   readonly gatewayAuditor: Pick<GatewayAuditor, 'repairCount'>
@@ -359,6 +361,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
       const handle = httpPolls.limit(path, findHandler(api, path))
       return handle(request as never, createCallContext(node.clock, timeoutMs, call))
     },
+    isAuthentic: async (proof) => (await guard?.callers.isAuthentic(proof)) ?? true,
     refusals: guard?.refusals,
     gatewayAuditor: gateway.auditor,
     setServing: (serving, service) =>

@@ -98,6 +98,17 @@ export class Callers {
     return this.#lookUpSubject(certificate)
   }
 
+  /** Returns whether the credentials identify a caller, whatever that caller may do. */
+  async isAuthentic(proof: Proof): Promise<boolean> {
+    try {
+      this.authenticate(await this.verifyToken(proof))
+      return true
+    } catch {
+      // The call itself is authenticated later, and reports the reason.
+      return false
+    }
+  }
+
   #lookUpSubject(subject: string): Caller {
     const record = this.#options.store.table.get('subject', subject)
     const grants = record === undefined ? [] : subjectCodec.decode(record.value).grants

@@ -6,8 +6,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { status } from '@grpc/grpc-js'
 import { clientCertificateName } from '#engine/cluster/tls/secure-port'
-import { overloaded, SchedulerError } from '#engine/kernel/errors'
-import type { MessageBudget } from '#engine/kernel/load/message-budget'
+import { SchedulerError } from '#engine/kernel/errors'
 import {
   apiLimits,
   checkJsonBounds,
@@ -28,15 +27,10 @@ import { noteSentZeros } from '../request/sent-zeros.ts'
 import { toRichStatus } from '../request/status.ts'
 import { refuseEmptyFilter } from './empty-filter.ts'
 import { openApiDocument, openApiPath } from './openapi.ts'
+import type { RequestTurns } from './request-turns.ts'
 import { errorAnswer, type HttpAnswer } from './rest-error.ts'
 import type { RouteMatch, Routes } from './routes.ts'
 import { refuseZeroLimits } from './zero-limits.ts'
-
-/**
- * A request that has waited longer for its turn is refused unread. That drains a long line quickly,
- * before the port's timeout for requests would close their connections without a reason.
- */
-const requestWaitMsMax = 20_000
 
 export interface GatewayOptions {
   readonly routes: Routes
@@ -46,8 +40,8 @@ export interface GatewayOptions {
     request: object,
     call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'onSent' | 'userAgent'>,
   ) => Promise<object>
-  /** Large requests take turns in this budget, from before they are read until they are answered. */
-  readonly requests?: MessageBudget
+  /** Without this, every body is read at once. */
+  readonly requests?: RequestTurns
   /** Called for unexpected errors, which have no error code. */
   readonly onError: (path: string, error: unknown) => void
 }
@@ -81,23 +75,15 @@ export class RestGateway {
       if (found === undefined) return this.answerUnknownRoute(verb, url.pathname)
       const peer = `${request.socket.remoteAddress ?? ''}:${request.socket.remotePort ?? 0}`
       const onSent = outgoing && ((act: () => void) => onceClosed(outgoing, act))
-      const bytes = Math.min(
-        Number(request.headers['content-length'] ?? 0),
-        apiLimits.requestBytesMax,
-      )
-      const waitedMs = onSent && (await requests?.takeTurn(bytes, { peer, onSent }))
-      if ((waitedMs ?? 0) > requestWaitMsMax) {
-        const cause = 'this node had no memory for another large request'
-        throw overloaded('memory', `${cause}: send fewer at a time`, 1_000)
-      }
-      const message = await this.parseRequest(request, url, found)
       const authorization = request.headers.authorization ?? ''
-      const proof = { authorization, certificate: clientCertificateName(request.socket) }
+      const proof = session ?? { authorization, certificate: clientCertificateName(request.socket) }
+      if (onSent !== undefined) await requests?.take(request, proof, { peer, onSent })
+      const message = await this.parseRequest(request, url, found)
       const trace = readTraceHeaders((name) => request.headers[name])
       const response = await answer(found.route.method, message, {
         peer,
         userAgent: request.headers['user-agent'] ?? '',
-        proof: session ?? proof,
+        proof,
         hasHungUp: () => !request.socket.readable,
         ...(onSent && { onSent }),
         ...(trace && { trace }),

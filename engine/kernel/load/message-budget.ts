@@ -5,7 +5,7 @@
 //       a quarter. A client that does not read therefore holds up only itself.
 //   ANSWER-2. Small answers never wait. The limits on open calls bound their sum.
 //
-// The REST gateway has a second budget, in which large requests wait before their bodies are read.
+// Large HTTP requests wait in budgets of their own before they are read (rest/request-turns.ts).
 
 import type { Clock } from '#base/clock'
 import { readHeapBytes } from '../memory-plan.ts'
