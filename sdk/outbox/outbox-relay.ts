@@ -7,7 +7,7 @@
 //   OUTBOX-3. A row that is refused permanently stays in the table with the reason, and does not
 //       block other rows.
 //   OUTBOX-5. Rows whose queue is full do not delay the rows of other queues, and a row that
-//       has to wait for its sequence (outbox-sequences.ts) does not delay other sequences.
+//       has to wait for its sequence (outbox-sequences.ts) lets other sequences pass.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { guardCallback } from '../base/callbacks.ts'
@@ -18,13 +18,14 @@ import type { TaskInput } from '../generated/types.ts'
 import { outboxTableDefault } from './outbox.ts'
 import { isRefusal, type OutboxClient, sendRows, type Sent } from './outbox-send.ts'
 import {
+  type Blocked,
   namespaceSql,
   queueSql,
   type Row,
   separateBlockedRows,
-  type Sequence,
   sequenceNameSql,
 } from './outbox-sequences.ts'
+import { Standby } from './outbox-standby.ts'
 import { borrow, checkedTable, type PostgresClient } from '../receiver/postgres-client.ts'
 import { checkOptions, onlyNames } from '../base/option-names.ts'
 
@@ -81,7 +82,7 @@ export function createOutboxRelay(options: OutboxRelayOptions): OutboxRelay {
   const relay = { ...options, table, rowsMax: options.rowsMax ?? rowsMaxDefault }
   return {
     run: (signal) => run(relay, signal),
-    forward: async () => (await forward(relay)).forwarded,
+    forward: async () => (await forward(relay, { searches: true })).forwarded,
   }
 }
 
@@ -91,12 +92,19 @@ async function run(relay: Relay, signal: AbortSignal): Promise<void> {
   const { pollMs = pollMsDefault } = relay
   const onError = guardCallback('onError', relay.onError ?? logError)
   const onRefused = guardCallback('onRefused', relay.onRefused ?? reportRefused)
+  const standby = new Standby(relay.connect, relay.table)
   let waitMs = 0
   let quietUntilMs = 0
   while (!signal.aborted) {
     try {
+      if (await standby.shouldWait()) {
+        await delay(pollMs, undefined, { signal }).catch(() => {})
+        continue
+      }
       const startedMs = monotonicMs()
-      const { forwarded, hasMore, hasSkipped } = await forward({ ...relay, onRefused })
+      const round = await forward({ ...relay, onRefused }, { searches: standby.isStalled })
+      const { forwarded, hasMore, hasSkipped } = round
+      standby.noteRound(round.blockerId)
       const failure = forwarded.left.find((error) => !isQuotaError(error))
       if (failure !== undefined && !hasMore && forwarded.doneCount === 0) throw failure
       // Do not back off because of a full queue, since that would delay the rows of other queues.
@@ -123,6 +131,8 @@ interface Round {
   readonly hasMore: boolean
   /** True if some rows have had to wait. */
   readonly hasSkipped: boolean
+  /** If most rows of a full batch were blocked, this is the row that the first one waits for. */
+  readonly blockerId: string | undefined
 }
 
 /** What the rest of a round leaves out. Each entry begins with a namespace and a slash. */
@@ -131,16 +141,19 @@ interface Held {
   readonly sequences: Set<string>
 }
 
-async function forward(relay: Relay): Promise<Round> {
+/** With `searches`, the round goes on past blocked rows, however many there are (OUTBOX-7). */
+async function forward(relay: Relay, { searches }: { readonly searches: boolean }): Promise<Round> {
   const held: Held = { queues: new Set(), sequences: new Set() }
   const countHeld = (): number => held.queues.size + held.sequences.size
   const left: SchedulerError[] = []
   let doneCount = 0
+  let blockerId: string | undefined
   for (;;) {
     const { sent, blocked } = await forwardBatch(relay, held)
     const heldCount = countHeld()
     const leftCount = left.length
-    for (const { namespace, name } of blocked) held.sequences.add(`${namespace}/${name}`)
+    for (const { namespace, name } of searches ? blocked : [])
+      held.sequences.add(`${namespace}/${name}`)
     for (const one of sent) {
       const { error } = one
       if (error === undefined) doneCount += 1
@@ -150,9 +163,12 @@ async function forward(relay: Relay): Promise<Round> {
       if (error.answered) holdRowsLike(one, held, relay.rowsMax)
     }
     const isFull = sent.length + blocked.length === relay.rowsMax
+    const isMostlyBlocked = isFull && blocked.length >= sent.length
+    if (isMostlyBlocked) blockerId ??= blocked[0]?.blockerId
     if (isFull && countHeld() > heldCount) continue
-    const hasMore = isFull && left.length === leftCount
-    return { forwarded: { doneCount, left }, hasMore, hasSkipped: left.length + countHeld() > 0 }
+    const hasMore = isFull && !isMostlyBlocked && left.length === leftCount
+    const hasSkipped = left.length + countHeld() > 0
+    return { forwarded: { doneCount, left }, hasMore, hasSkipped, blockerId }
   }
 }
 
@@ -171,7 +187,7 @@ function holdRowsLike({ row, task, error }: Sent, held: Held, sequencesMax: numb
 interface Batch {
   readonly sent: readonly Sent[]
   /** The sequence of each row that was not sent, because an earlier row waits (OUTBOX-6). */
-  readonly blocked: readonly Sequence[]
+  readonly blocked: readonly Blocked[]
 }
 
 async function forwardBatch(relay: Relay, held: Held): Promise<Batch> {

@@ -15,6 +15,12 @@ export interface Sequence {
   readonly name: string
 }
 
+/** The sequence of a row that has to wait. */
+export interface Blocked extends Sequence {
+  /** The id of the oldest row that it waits for. */
+  readonly blockerId: string
+}
+
 export interface Row {
   readonly id: string
   readonly request_id: string
@@ -26,10 +32,13 @@ export interface Row {
 
 /**
  * A row's JSON. PostgreSQL's `->>` fails if there is an escape anywhere that the database's encoding
- * cannot hold, such as `\u0000` in a payload, so those are replaced first.
+ * cannot hold, such as `\u0000` in a payload, so those are replaced first. Most rows
+ * have no such escape, and skip the costly replacement.
  */
-const jsonSql = String.raw`regexp_replace(task::text, case getdatabaseencoding()
-  when 'UTF8' then E'\\\\u(?=0000|[dD][89a-fA-F])' else E'\\\\u(?!00[2-7])' end, E'\\\\n', 'g')::json`
+const jsonSql = String.raw`case when strpos(task::text, E'\\u') = 0 then task::json
+  else regexp_replace(task::text, case getdatabaseencoding()
+    when 'UTF8' then E'\\\\u(?=0000|[dD][89a-fA-F])' else E'\\\\u(?!00[2-7])' end, E'\\\\n', 'g')::json
+  end`
 
 /** Reads a text from a row's JSON. It is null if the field is missing or empty. */
 const buildFieldSql = (path: string): string => `nullif(${jsonSql} #>> '{${path}}', '')`
@@ -57,26 +66,28 @@ export async function separateBlockedRows(
   client: PostgresClient,
   table: string,
   batch: readonly Row[],
-): Promise<{ readonly free: readonly Row[]; readonly blocked: readonly Sequence[] }> {
+): Promise<{ readonly free: readonly Row[]; readonly blocked: readonly Blocked[] }> {
   if (!batch.some(({ task }) => orderedPattern.test(task))) return { free: batch, blocked: [] }
   const named = `select id, ${namespaceSql} as namespace, ${sequenceNameSql} as name from ${table}`
+  // The planner's statistics still count the rows that were just deleted. Without the lower bound,
+  // or with a subquery for each row, it would expect a huge job, and spend more time on compiling
+  // the query or on scanning the table than the whole batch should take.
   const { rows } = await client.query(
     `with ours as materialized (${named} where id = any($1::bigint[])),
-       others as materialized (
-         select min(id) as id, namespace, name
-         from (${named} where refused is null and id < $2 and id <> all($1::bigint[])) as earlier
-         where name in (select name from ours) group by namespace, name)
-     select namespace, name, exists (
-       select from others where others.name = ours.name and others.id < ours.id
-         and (others.namespace = ours.namespace or '' in (others.namespace, ours.namespace))
-     ) as waits from ours order by id`,
+       earlier as materialized (${named} where refused is null and id <> all($1::bigint[])
+         and id >= (select min(id) from ${table} where refused is null) and id < $2),
+       others as (select min(id) as id, namespace, name from earlier group by namespace, name)
+     select ours.namespace, ours.name, min(others.id)::text as "blockerId"
+     from ours left join others on others.name = ours.name and others.id < ours.id
+       and (others.namespace = ours.namespace or '' in (others.namespace, ours.namespace))
+     group by ours.id, ours.namespace, ours.name order by ours.id`,
     [batch.map(({ id }) => id), batch.at(-1)?.id],
   )
-  const sequences = rows as (Sequence & { readonly waits: boolean })[]
+  const sequences = rows as (Sequence & { readonly blockerId: string | null })[]
   return {
     free: batch.flatMap((row, at) =>
-      sequences[at]?.waits ? [] : { ...row, sequence: sequences[at] },
+      sequences[at]?.blockerId ? [] : { ...row, sequence: sequences[at] },
     ),
-    blocked: sequences.filter(({ waits }) => waits),
+    blocked: sequences.filter((one): one is Blocked => one.blockerId !== null),
   }
 }

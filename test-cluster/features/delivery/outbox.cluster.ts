@@ -308,6 +308,40 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal(steps.join(), 'other,plain,order-1,edit-1,id-1,order-2,edit-2,id-2,order-3')
   },
 
+  // If this broke, several relays would be much slower than one (OUTBOX-7).
+  'a blocked relay searches for other keys only once the relay ahead has stalled': async (
+    outbox,
+  ) => {
+    const { pool, webhook, connect } = outbox
+    const tasks = [...'aaaaaab'].map((step) => ({
+      webhook,
+      delayMs,
+      orderingKey: step,
+      labels: { step },
+    }))
+    await transaction(outbox, tasks)
+    const steps: string[] = []
+    const client = noteSteps(outbox, steps)
+    const stop = new AbortController()
+    const stopAfterBatch: SchedulerClient['batchCreateTasks'] = (...call) => {
+      stop.abort()
+      return client.batchCreateTasks(...call)
+    }
+    const options = { connect, rowsMax: 2, pollMs: 10 }
+    const second = createOutboxRelay({ ...options, client: { batchCreateTasks: stopAfterBatch } })
+    let waitedMs = 0
+    const batchCreateTasks: SchedulerClient['batchCreateTasks'] = async (...call) => {
+      const startedMs = performance.now()
+      await second.run(stop.signal)
+      waitedMs = performance.now() - startedMs
+      return await client.batchCreateTasks(...call)
+    }
+    await createOutboxRelay({ ...options, client: { batchCreateTasks } }).forward()
+    assert.equal(steps.join(), 'b,a,a')
+    assert.ok(waitedMs >= 1_000, `it searched after ${waitedMs} ms`)
+    await pool.query('delete from schedd_outbox')
+  },
+
   'a row that keeps failing holds up only its key, and a refused one nothing': async (outbox) => {
     const { webhook, connect, pool } = outbox
     // Three of these rows fill a request, so the fourth is sent after them, or not at all.
