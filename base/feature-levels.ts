@@ -185,6 +185,8 @@ export const rulesSince = {
   backfilledRunsAreKept: 17,
   /** Under SKIP and BUFFER_ONE, an occurrence goes before buffered backfilled runs (SCHEDULE-45). */
   occurrencesOvertakeBackfills: 17,
+  /** A task keeps the hash of the request that created it (creating-request.ts). */
+  creatingRequestsAreKept: 17,
 } as const
 
 /**

@@ -190,24 +190,24 @@ test('a message with new content gets a stamp of its own (CONTENT-2)', () => {
   assert.equal(new Set(stamps).size, 3)
 })
 
-test('a webhook is stamped by its creation and by the restores so far, unless it is a run (RECEIVER-15)', () => {
+const requests = [{ hash: 35, version: 1, attempt: 0 }]
+
+test('a webhook is stamped by its creating request and by the restores so far (RECEIVER-15)', () => {
   const { lease } = buildTask({})
-  const origin = { scheduleKey: 'n/s', nominalMs: 3 }
   const changes = [
-    {},
-    { createdAtMs: 8, number: 2 },
-    { lease: { ...lease, token: 2 ** 32 + 7 } },
-    { extra: { cause: { task: { createdAtMs: 4, number: 3 } } } },
-    { origin },
-    { extra: { cause: { task: { origin } } } },
+    { requests },
+    { requests, createdAtMs: 8, number: 2 },
+    { requests, lease: { ...lease, token: 2 ** 32 + 7 } },
+    { requests, extra: { creationHash: 36 } },
+    { requests: [{ hash: 35, version: 2, attempt: 0 }] },
   ] as Partial<TaskRecord>[]
   const stamps = changes.map((one) => buildWebhook({}, one)).map((one) => one.webhook && one.stamp)
-  assert.deepEqual(stamps, ['0:0-1', '0:8-2', '1:0-1', '0:4-3', undefined, undefined])
+  assert.deepEqual(stamps, ['0:z', '0:z', '1:z', '0:10', undefined])
 })
 
 test('a webhook that may repeat an earlier record has no stamp (RECEIVER-15)', () => {
   const hasStamp = (change: object): boolean => {
-    const attempt = buildWebhook({}, change as Partial<TaskRecord>)
+    const attempt = buildWebhook({}, { requests, ...change })
     return attempt.webhook !== undefined && attempt.stamp !== undefined
   }
   const [hash, unique] = ['a'.repeat(26), '5'.repeat(32)]

@@ -12,6 +12,7 @@ import { readWebhookTarget, type SpecParts } from '#engine/shard/codec/spec-part
 import { resolvePayload } from '#engine/shard/task-output'
 import type { TraceHeaders } from '#engine/shard/task-tracer'
 import {
+  findCreationHash,
   formatIdempotencyKey,
   hasTimeForRetry,
   idOf,
@@ -106,18 +107,18 @@ const generatedKey = /\/(?:t-|[do]-[0-9a-f]{26}@)[0-9a-f]{32}$/
 
 /**
  * Builds the stamp by which a receiver tells a task from an earlier one with its id (RECEIVER-15).
- * It is derived from the record, so that nobody has to remember the ids of removed tasks.
+ * It names the creating request, so a repeat of that request gets the same stamp however late it is.
  */
 function buildWebhookStamp(task: TaskRecord, token: number): string | undefined {
-  const { createdAtMs, number, origin } = task.extra?.cause?.task ?? task
-  // A run's id names its time, so a run that is created again is still the same run.
-  if (origin !== undefined) return undefined
-  // A generated id returns only when its request is repeated, after the first record was removed.
+  const hash = findCreationHash(task)
+  // The id of a run, a callback or a copy names its cause, so it returns only as a repeat.
+  if (hash === undefined) return undefined
+  // So does a generated id, whose webhook can therefore do without the stamp's signature.
   if (generatedKey.test(task.key)) return undefined
   // This task has replaced one whose answer a proxy may have lost. Like an update, that must not
   // have the work done again unless the client renews the key (CONTENT-1).
   if (task.extra?.revision?.hasLostAttempts === true) return undefined
-  return `${Math.floor(token / tokensPerGeneration)}:${createdAtMs}-${number}`
+  return `${Math.floor(token / tokensPerGeneration)}:${hash.toString(36)}`
 }
 
 /** Formats the outcomes of the tasks that a task waited for as an RFC 8941 dictionary. */

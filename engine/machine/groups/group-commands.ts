@@ -21,6 +21,7 @@ import {
   type WaitPolicy,
 } from '../records/family-records.ts'
 import { withFirstError } from './failure-notes.ts'
+import { buildCreationField, findCreationHash } from '../tasks/creating-request.ts'
 import { wasCreated, withRequest } from '../tasks/idempotency.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
@@ -194,7 +195,8 @@ function insertChildren(
     const isRanked = isRuleActive(state, 'childrenAreRanked')
     const link = isRanked ? { ...plain, rank: rankChild(state, child, depth) } : plain
     linkChild(state, key, link)
-    const extra = { ...plainTask, family: { ...noFamily, link, before, isInDoubt } }
+    const creation = buildCreationField(state, findCreationHash(parent))
+    const extra = { ...plainTask, family: { ...noFamily, link, before, isInDoubt }, ...creation }
     const task = insertTask(state, { key, definition, requests: [], origin: undefined, extra })
     if (after.length > 0) waiters.push(task)
     previous = key

@@ -419,6 +419,8 @@ export interface TaskExtra {
   readonly sparedFromMs?: number | undefined
   /** True if the task's last failure has no time limit. It matters only while FAILED (DEAD-1). */
   readonly isKept?: boolean | undefined
+  /** The hash of the creating request, where `requests` cannot tell it (creating-request.ts). */
+  readonly creationHash?: number | undefined
   /** The signals for which the job has not begun to wait. The list is never empty. */
   readonly earlySignals?: readonly Signal[] | undefined
 }

@@ -12,6 +12,7 @@ import {
   rememberRequest,
   withRequest,
 } from './idempotency.ts'
+import { keepCreationHash } from './creating-request.ts'
 import { isKnownDone } from '../attempts/late-success.ts'
 import { listLineage } from './lineage.ts'
 import { isRuleActive } from '../level.ts'
@@ -133,6 +134,7 @@ export function cancelNow(
       if (!isKept) t.lease = undefined
     }
     if (by.reason !== '' || wasDeadLetter) addExtra(t, { endNote: by.reason })
+    keepCreationHash(state, t)
     t.requests = withRequest(t.requests, { hash: by.hash, version: t.version + 1, attempt })
     markEnded(state, t, by.end ?? 'CANCELLED_BY_CLIENT')
     setCancelMark(t, mark)

@@ -29,6 +29,7 @@ import { buildReplacingRevision, isKeyUnsafe, isRefusal } from './revisions.ts'
 import { hasEnded, isSuspended, isWaiting, plainTask } from './task-rules.ts'
 import { cancelNow } from './cancel-task.ts'
 import { createCopy, rejoinLineage } from './copies.ts'
+import { buildCreationField } from './creating-request.ts'
 import { redefine } from './edit-task.ts'
 import { refuseIfNamedByServer, refuseIfRunId } from './reserved-ids.ts'
 import { refuseIfStillNeeded } from './write-preconditions.ts'
@@ -116,7 +117,7 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
     !task.extra?.family &&
     !task.extra?.steps
   ) {
-    redefine(state, task, { definition, hash })
+    redefine(state, task, { definition, hash, isCreation: true })
     return ok(task.version)
   }
   // Create a new record, so that the old attempts count neither for the retry policy nor for a
@@ -128,7 +129,12 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   const version = task.version + 1
   const requests = withRequest(task.requests, { hash, version, attempt: 0 })
   const revision = buildReplacingRevision(state, task, definition)
-  const extra = revision && { ...plainTask, revision }
+  const creation = buildCreationField(state, hash)
+  const extra = (revision || creation) && {
+    ...plainTask,
+    ...(revision && { revision }),
+    ...creation,
+  }
   insertTask(state, { key, definition, requests, origin: undefined, version, extra })
   return noteSignalsLeftBehind(ok(version), task)
 }

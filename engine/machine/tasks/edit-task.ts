@@ -5,6 +5,7 @@ import { countRedrive, hasFailedWaiting, passBarrier, revive } from '../groups/b
 import type { Outcome, RescheduleTask, RunTask, UpdateTask } from '../command.ts'
 import { awaitsSlot, isBlocked } from '../records/family-records.ts'
 import { withRequest } from './idempotency.ts'
+import { buildCreationField, keepCreationHash } from './creating-request.ts'
 import {
   computeDueMsAfterEdit,
   failIfInDoubt,
@@ -45,6 +46,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   changeTask(state, task, task.state, (t) => {
     keepAge(state, t, definition)
     reviseTask(state, t, definition, command.renewsKey)
+    keepCreationHash(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     // A retry keeps its time unless the client gives a new one. If an attempt is in flight, the new
     // time applies to the next attempt.
@@ -101,6 +103,7 @@ export function runTask(state: State, command: RunTask): Outcome {
     if (command.endsSleep === true && isSuspended(t)) skipNextSleep(state, t)
     cutBackoffsShort(t)
     t.nextAttemptAtMs = Math.min(t.nextAttemptAtMs, Math.max(atMs, fireAtMs))
+    keepCreationHash(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
   if (awaitsSlot(task)) startRedrivenRun(state, task)
@@ -117,17 +120,22 @@ export function redefine(
     readonly hash: number
     /** If true, the attempt count and the age restart, however often the old content has failed. */
     readonly resetsRetries?: boolean
+    /** If true, the request counts as the one that created the task. */
+    readonly isCreation?: boolean
   },
 ): void {
   const { definition, hash, resetsRetries = false } = to
   const attempt = task.lease?.attempt ?? 0
   assertDefinition(definition)
   const agesFromMs = nowMs(state)
+  const creation = to.isCreation && buildCreationField(state, hash)
   changeTask(state, task, task.state, (t) => {
     keepAge(state, t, definition)
     reviseTask(state, t, definition)
+    keepCreationHash(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     if (resetsRetries) addExtra(t, { attemptsBefore: t.attemptCount, agesFromMs })
+    if (creation) addExtra(t, creation)
     cutBackoffsShort(t)
     if (isWaiting(t)) t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
   })

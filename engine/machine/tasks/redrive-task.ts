@@ -10,6 +10,7 @@ import type { Outcome, RetryTask } from '../command.ts'
 import { barrierOf, isTolerable } from '../records/family-records.ts'
 import { isSuperseded } from './copies.ts'
 import { exclusiveKeyOf, reserve, withRequest } from './idempotency.ts'
+import { keepCreationHash } from './creating-request.ts'
 import { isRuleActive } from '../level.ts'
 import { computeDueMsAfterEdit } from './lost-period.ts'
 import type { TaskRecord } from '../records/records.ts'
@@ -54,6 +55,7 @@ export function retryTask(state: State, command: RetryTask): Outcome {
     reviseTask(state, t, definition, command.renewsKey)
     t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
     markRedriven(state, t)
+    keepCreationHash(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
   const reservation = exclusiveKeyOf(task)

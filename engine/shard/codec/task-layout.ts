@@ -142,7 +142,7 @@ const lineage = recordLayout<Lineage>(4, {
   partlyDoneBy: optional(text, { since: 14 }),
 })
 
-const extra = recordLayout<TaskExtra>(24, {
+const extra = recordLayout<TaskExtra>(25, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -172,6 +172,7 @@ const extra = recordLayout<TaskExtra>(24, {
   sparedFromMs: optional(number, { since: 15 }),
   earlySignals: optional(listOf(signal), { since: 15 }),
   isKept: optional(flag, { since: 17 }),
+  creationHash: optional(number, { since: 17 }),
 })
 
 /**

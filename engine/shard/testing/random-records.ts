@@ -491,6 +491,7 @@ const taskExtra = complete<TaskExtra>({
   ),
   sparedFromMs: maybe(natural),
   isKept: maybe(yes),
+  creationHash: maybe(natural),
   earlySignals: maybe(list(signal)),
   starter: maybe(complete({ key: text, number: natural })),
   lineage: maybe(

@@ -189,10 +189,12 @@ export const machineCommandMutants: readonly Mutant[] = [
     find: `  changeTask(state, task, task.state, (t) => {
     keepAge(state, t, definition)
     reviseTask(state, t, definition, command.renewsKey)
+    keepCreationHash(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     // A retry keeps`,
     replace: `  changeTask(state, task, task.state, (t) => {
     if (t.attemptCount === 0) t.definition = definition
+    keepCreationHash(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     // A retry keeps`,
     effect: 'a task that was tried before is sent with its old definition after an update',
