@@ -65,7 +65,7 @@ test('CLIENT-63: a step that is inserted before an exempt wait does not skip it'
   const handle = await (await deploy(payIfApproved)).enqueue()
   await clock.advance('1h')
   const checkFirst: Code = async (context) =>
-    `${await context.step.run('check', () => 'checked')}, ${await payIfApproved(context)}`
+    `${await context.step.run('check', () => 'checked')}, ${String(await payIfApproved(context))}`
   await deploy(checkFirst, ['approval'])
   await handle.signal('approval', false)
   await clock.advance('2s')

@@ -209,7 +209,7 @@ const isMergeKey = (key: Node): boolean =>
 
 /**
  * Converts a scalar to the expected type. Returns undefined for an integer that would lose digits:
- * a long hexadecimal one, which is usually an address or a hash, or any in an old browser.
+ * a long hexadecimal one, which is usually an address or a hash.
  */
 function convertScalar({ value, source }: Scalar, meant: ReturnType<MeantAt>): Value | undefined {
   // A label without a value is an empty string; an explicit "null" is not.

@@ -77,7 +77,8 @@ for (const release of [findRelease('0.1.0'), lastRelease]) {
 }
 
 test('an upgrade restarts only the nodes whose configuration it accepts', (t) => {
-  const { root, write, runScript } = createRoot(t, 'false')
+  const machine = createRoot(t, 'false')
+  const { root, write } = machine
   // This answers as systemd does for two running nodes.
   const systemctl = `#!/bin/sh
     argv="argv[]=/usr/bin/schedd --config ${root}/$5.json"
@@ -95,7 +96,7 @@ test('an upgrade restarts only the nodes whose configuration it accepts', (t) =>
   const cluster = { name: 'a', nodes }
   write('schedd.service.json', JSON.stringify({ cluster }))
   write('schedd@2.service.json', JSON.stringify({ cluster, insecure: true }))
-  const said = runScript('postinst', 'configure', lastRelease.version)
+  const said = machine.runScript('postinst', 'configure', lastRelease.version)
   assert.match(said, /^schedd: schedd.service was NOT restarted.*\n.*"insecure: true"/)
   assert.match(said, /systemctl restart schedd.service\ntry-restart schedd@2.service\n$/)
 })

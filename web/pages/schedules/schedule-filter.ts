@@ -42,6 +42,8 @@ export function listScheduleTerms(filter: ScheduleFilter): CommandOptions {
 /** Converts a filter to schedctl options. An empty filter becomes `--all`. */
 export function toScheduleFilterOptions(filter: ScheduleFilter): CommandOptions {
   const fields = listScheduleTerms(filter)
-  const terms = Object.entries(fields).flatMap(([name, value]) => (value ? `${name}=${value}` : []))
+  const terms = Object.entries(fields).flatMap(([name, value]) =>
+    value ? `${name}=${String(value)}` : [],
+  )
   return { filter: terms, all: terms.length === 0 }
 }
