@@ -313,7 +313,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     outbox,
   ) => {
     const { pool, webhook, connect } = outbox
-    const tasks = [...'aaaaaab'].map((step) => ({
+    const tasks = 'aaaaaab'.split('').map((step) => ({
       webhook,
       delayMs,
       orderingKey: step,
