@@ -342,7 +342,7 @@ class JobsTest(unittest.TestCase):
         begun: queue.Queue[str] = queue.Queue()
 
         @self.app.job(once=SqliteStore(path), timeout="1h")
-        def charge() -> None:
+        def renew() -> None:
             task = current_task()
             begun.put(task.task_id)
             # Unlike `task.aborted`, this does not count as a look at the signal.
@@ -350,9 +350,9 @@ class JobsTest(unittest.TestCase):
             task.transaction.execute("insert into sales values (5)")
 
         self.cluster.run(self.app)
-        charge.schedule("churn", {"cron": "@yearly", "immediately": True})
+        renew.schedule("churn", {"cron": "@yearly", "immediately": True})
         run, tasks = begun.get(timeout=WAIT.total_seconds()), self.cluster.client.tasks
-        self.assertEqual(charge.unschedule("churn"), [run])
+        self.assertEqual(renew.unschedule("churn"), [run])
         tasks.cancel(run)
         ends = time.monotonic() + WAIT.total_seconds()
         while not next(tasks.attempts(run)).late_success_time:
