@@ -67,9 +67,19 @@ test('ANSWER-1: a stalled connection holds up only itself, and several only for 
   assert.deepEqual(answered, ['stalled', 'stalled', 'other'])
   await ask(6, String)
   assert.ok(!answered.includes('5'))
-  await clock.pass(messageLimits.stalledMs)
+  await clock.pass(messageLimits.slowMs)
   await settle()
   assert.ok(answered.includes('5'))
+  assert.equal(answered.filter((peer) => peer === 'stalled').length, 2)
+})
+
+test('ANSWER-4: unread answers make room for others, but only up to a bound', async () => {
+  const { ask, answered, clock } = createNode()
+  await ask(100, String)
+  await clock.pass(10 * messageLimits.slowMs)
+  assert.equal(answered.length, 3 * 8 + 1)
+  await clock.pass(messageLimits.stalledMs)
+  assert.equal(answered.length, 2 * (3 * 8 + 1))
 })
 
 test('ANSWER-3: reads are refused when too much waits, but writes are not', async () => {

@@ -18,7 +18,7 @@ export function withAnswerTurns(
   clock: Clock,
   heapBytes: number = readHeapBytes(),
 ): Handlers {
-  const budget = new MessageBudget(clock, heapBytes / 16)
+  const budget = new MessageBudget(clock, heapBytes / 16, heapBytes / 8)
   const waiting = new KeptMemory()
   const holdBack = async (answer: object, call: CallContext, isRead: boolean): Promise<object> => {
     const { peer = '', onSent, untilMs = Infinity } = call

@@ -4,6 +4,9 @@
 //   ANSWER-1. The large answers that are being sent fit into one budget, of which a connection gets
 //       a quarter. A client that does not read therefore holds up only itself.
 //   ANSWER-2. Small answers never wait. The limits on open calls bound their sum.
+//   ANSWER-4. An answer that is still unread after a second moves to a reserve, if that has room.
+//       Otherwise four frozen workers would fill the budget, and hold up the leases of all others.
+//       It still counts for its connection.
 //
 // Large HTTP requests wait in budgets of their own before they are read (rest/request-turns.ts).
 
@@ -12,8 +15,10 @@ import { readHeapBytes } from '../memory-plan.ts'
 
 export const messageLimits = {
   smallBytesMax: 16 << 10,
+  /** After this long an answer may move to the reserve (ANSWER-4). */
+  slowMs: 1_000,
   /**
-   * An answer takes its share of the budget for at most this long, so that several stalled clients
+   * An answer takes its share of the budget for at most this long, so that many stalled clients
    * cannot block the others for good. The HTTP port closes a connection that stalls for as long.
    */
   stalledMs: 30_000,
@@ -37,15 +42,19 @@ interface Connection {
 export class MessageBudget {
   readonly #clock: Clock
   readonly #bytesMax: number
+  readonly #reserveBytes: number
   /** The connections that have large answers. The one whose turn is next comes first. */
   readonly #connections = new Map<string, Connection>()
   #sendingBytes = 0
+  /** The part of `#sendingBytes` whose turn began more than `slowMs` ago. */
+  #slowBytes = 0
   /** True while the answer whose turn is next waits for room in the node's budget. */
   #isBlocked = false
 
-  constructor(clock: Clock, bytesMax: number = readHeapBytes() / 16) {
+  constructor(clock: Clock, bytesMax: number = readHeapBytes() / 16, reserveBytes = 0) {
     this.#clock = clock.forCallers ?? clock
     this.#bytesMax = bytesMax
+    this.#reserveBytes = reserveBytes
   }
 
   /** Returns whether an answer would have to wait if it took its turn now. */
@@ -67,13 +76,20 @@ export class MessageBudget {
       this.#startWaiting()
     })
     let isReleased = false
+    let slowBytes = 0
     const release = (): void => {
       if (isReleased) return
       isReleased = true
       timer.cancel()
+      this.#slowBytes -= slowBytes
       this.#release(bytes, connection)
     }
-    const timer = this.#clock.after(messageLimits.stalledMs, release)
+    let timer = this.#clock.after(messageLimits.slowMs, () => {
+      timer = this.#clock.after(messageLimits.stalledMs - messageLimits.slowMs, release)
+      slowBytes = bytes
+      this.#slowBytes += slowBytes
+      this.#startWaiting()
+    })
     onSent(release)
     return this.#clock.monotonicMs() - fromMs
   }
@@ -106,7 +122,8 @@ export class MessageBudget {
 
   /** An answer that is larger than a bound is sent alone. */
   #fitsNode(bytes: number): boolean {
-    return this.#sendingBytes === 0 || this.#sendingBytes + bytes <= this.#bytesMax
+    const usedBytes = this.#sendingBytes - Math.min(this.#slowBytes, this.#reserveBytes)
+    return usedBytes === 0 || usedBytes + bytes <= this.#bytesMax
   }
 
   #fitsConnection(bytes: number, { sendingBytes }: Connection): boolean {
