@@ -95,7 +95,15 @@ test('callbacks whose URLs differ only in a secret each keep their own', () => {
 test('a callback does not inherit the secret of its deleted twin', () => {
   const second = calling('https://a.test/x?token=B')
   const before = { callbacks: [calling('https://a.test/x?token=A'), second] }
-  assert.deepEqual(applied(withoutSecrets({ callbacks: [second] }), before), [
-    'schedule.callbacks[0].target.webhook.url',
-  ])
+  for (const callbacks of [[second], [second, calling('https://b.test/new')]]) {
+    assert.deepEqual(applied(withoutSecrets({ callbacks }), before), [
+      'schedule.callbacks[0].target.webhook.url',
+    ])
+  }
+})
+
+test('twin callbacks keep their secrets when a later, unrelated one is deleted', () => {
+  const twins = [calling('https://a.test/x?token=A'), calling('https://a.test/x?token=B')]
+  const before = { callbacks: [...twins, calling('https://b.test/old')] }
+  assert.deepEqual(applied(withoutSecrets({ callbacks: twins }), before), { callbacks: twins })
 })

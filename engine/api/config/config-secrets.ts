@@ -38,8 +38,7 @@ export function restoreSecrets(
   before: Message | undefined,
   { v, path }: { readonly v: Violations; readonly path: string },
 ): Message {
-  const holders = listHolders(before)
-  const known = { holders, hasLostOne: listHolders(message).length < holders.length }
+  const holders = { known: listHolders(before), given: listHolders(message) }
   const refuse = (holder: Holder, field: string, why: string): void => {
     const steps = [path, ...holder.path.map(snakeCase), field]
     v.add(steps.join('.').replaceAll(/\.(\d+)(?=\.)/g, '[$1]'), why)
@@ -48,7 +47,7 @@ export function restoreSecrets(
     mapParameters(withoutSchemePrefix(given), (parameter) => {
       const { name, value } = parameter
       if (!isPlaceholder(name, value)) return value
-      const found = findStoredSecret(known, holder, {
+      const found = findStoredSecret(holders, holder, {
         addressOf: (part) => hideUrl(addressOf(part)),
         valueOf: (part) => findParameter(addressOf(part), parameter),
       })
@@ -60,7 +59,7 @@ export function restoreSecrets(
   const header: Changes['header'] = (name, value, holder) => {
     if (!isPlaceholder(name, value)) return value
     const valueOf = (part: Message): unknown => (part['headers'] as Message | undefined)?.[name]
-    const found = findStoredSecret(known, holder, { addressOf, valueOf })
+    const found = findStoredSecret(holders, holder, { addressOf, valueOf })
     if (found !== undefined) return found
     const remedy = 'make a credential with "schedctl credential create" and name it in "credential"'
     refuse(holder, `headers.${name}`, `${leftOut}: ${remedy}, or write the value`)
@@ -74,10 +73,10 @@ const leftOut = 'was left out of the export, and there is none for this receiver
 /**
  * Finds the stored value for the same address, or for the same position in the definition if only
  * the URL's path or query has changed. Callbacks may share an address and differ in their secrets.
- * Those are told apart by their events, and then by their position, unless the file has removed one.
+ * Those are told apart by their events, and then by their position, unless the file removes a twin.
  */
 function findStoredSecret(
-  { holders: known, hasLostOne }: { readonly holders: Holder[]; readonly hasLostOne: boolean },
+  { known, given }: { readonly known: Holder[]; readonly given: Holder[] },
   wanted: Holder,
   read: {
     readonly addressOf: (part: Message) => string
@@ -93,8 +92,15 @@ function findStoredSecret(
       path.join() === wanted.path.join() && originOf(part) === originOf(wanted.part),
   )
   const candidates = [same, same.filter(({ events }) => events === wanted.events)]
-  if (!hasLostOne || valuesOf(same).length === 0) candidates.push(here)
+  const hasLostTwin = countTwins(given, wanted) < countTwins(known, wanted)
+  if (!hasLostTwin || valuesOf(same).length === 0) candidates.push(here)
   return candidates.map(valuesOf).find((values) => values.length === 1)?.[0]
+}
+
+/** Counts the holders whose address looks like that of `wanted` in an export. */
+function countTwins(holders: readonly Holder[], wanted: Holder): number {
+  const address = hideUrl(addressOf(wanted.part))
+  return holders.filter(({ part }) => hideUrl(addressOf(part)) === address).length
 }
 
 const isString = (value: unknown): value is string => typeof value === 'string'
