@@ -26,7 +26,8 @@ const secretCodeLengthMin = 16
 export function hideSecretsFromReceiver(url: string): string {
   return mapParameters(url, ({ name, value }) => {
     const isShort = value.length < secretCodeLengthMin
-    const isData = isShort && !secretPart.test(name) && /(?:key|code)s?$/i.test(name)
+    const stem = name.replace(/(?:key|code)s?$/i, '')
+    const isData = isShort && !secretPart.test(name) && !isSecretName(stem)
     return value === '' || isData || !isSecretName(name) ? value : '(hidden)'
   })
 }
