@@ -89,7 +89,7 @@ test('an upgrade restarts only the nodes whose configuration it accepts', (t) =>
     'show EnvironmentFiles') echo '${root}/environment (ignore_errors=yes)' ;;
     esac`
   write('bin/systemctl', systemctl)
-  write('bin/runuser', '#!/bin/sh\nshift 3; exec "$@"')
+  write('bin/runuser', '#!/bin/sh\nuntil [ "$1" = -- ]; do shift; done; shift; exec "$@"')
   write('usr/bin/schedd', `#!/bin/sh\nexec ${checkout}/bin/schedd "$@"`)
   write('environment', '# The files have no section "node".\nSCHEDD_NODE_ID="1"')
   const nodes = [{ id: 1, client: 'a.test:1', peer: 'a.test:2', admin: 'a.test:3' }]
@@ -99,6 +99,31 @@ test('an upgrade restarts only the nodes whose configuration it accepts', (t) =>
   const said = machine.runScript('postinst', 'configure', lastRelease.version)
   assert.match(said, /^schedd: schedd.service was NOT restarted.*\n.*"insecure: true"/)
   assert.match(said, /systemctl restart schedd.service\ntry-restart schedd@2.service\n$/)
+})
+
+test("an upgrade checks with a unit's groups, and takes no other -c for the file", (t) => {
+  const machine = createRoot(t, 'false')
+  const { write } = machine
+  const systemctl = `#!/bin/sh
+    case "$1 $4" in
+    'show ExecStart') printf '{ path=/bin/program ; argv[]=%s ; pid=7 }' "$(cat "$0.argv")" ;;
+    'show User') echo schedd ;;
+    'show SupplementaryGroups') echo ssl-cert 44 ;;
+    esac`
+  write('bin/systemctl', systemctl)
+  write('bin/id', '#!/bin/sh\ncase $1 in -g) echo 9 ;; -G) echo 9 4 ;; esac')
+  write('bin/getent', '#!/bin/sh\necho "name-of-$2:x:1:"')
+  // Every check is refused, with the command as the reason.
+  write('bin/runuser', '#!/bin/sh\necho "$@" >&2; exit 78')
+  const upgrade = (argv: string): string => {
+    write('bin/systemctl.argv', argv)
+    return machine.runScript('postinst', 'configure', lastRelease.version)
+  }
+  const said = upgrade('/usr/bin/taskset -c 0-3 /usr/bin/schedd -c /a.yaml')
+  const groups = '-g name-of-9 -G name-of-9 -G name-of-4 -G name-of-ssl-cert -G name-of-44'
+  assert.match(said, new RegExp(`^-u schedd ${groups} -- .* --config /a.yaml$`, 'm'))
+  for (const argv of ['/bin/sh -c /opt/schedd/start', '/bin/sh -c /usr/bin/schedd -c $FILE'])
+    assert.equal(upgrade(argv), 'try-restart schedd.service\n')
 })
 
 test('a purge stops every unit, and removes only the drop-ins that init has written', async (t) => {
