@@ -7,6 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { status } from '@grpc/grpc-js'
 import { clientCertificateName } from '#engine/cluster/tls/secure-port'
 import { SchedulerError } from '#engine/kernel/errors'
+import { messageLimits, type Turn } from '#engine/kernel/load/message-budget'
 import {
   apiLimits,
   checkJsonBounds,
@@ -46,6 +47,8 @@ export interface GatewayOptions {
   readonly onError: (path: string, error: unknown) => void
 }
 
+type TakeTurn = () => Promise<Turn | undefined>
+
 export class RestGateway {
   private readonly options: GatewayOptions
   /** The OpenAPI document, made when it is first asked for. */
@@ -77,8 +80,10 @@ export class RestGateway {
       const onSent = outgoing && ((act: () => void) => onceClosed(outgoing, act))
       const authorization = request.headers.authorization ?? ''
       const proof = session ?? { authorization, certificate: clientCertificateName(request.socket) }
-      if (onSent !== undefined) await requests?.take(request, proof, { peer, onSent })
-      const message = await this.parseRequest(request, url, found)
+      const takeTurn = onSent && requests && (() => requests.take(request, proof, { peer, onSent }))
+      const hasLength = request.headers['content-length'] !== undefined
+      if (hasLength) await takeTurn?.()
+      const message = await this.parseRequest(request, url, found, hasLength ? undefined : takeTurn)
       const trace = readTraceHeaders((name) => request.headers[name])
       const response = await answer(found.route.method, message, {
         peer,
@@ -124,9 +129,10 @@ export class RestGateway {
     request: IncomingMessage,
     url: URL,
     found: RouteMatch,
+    takeTurn: TakeTurn | undefined,
   ): Promise<object> {
     const { route, values } = found
-    const text = route.hasBody ? await readBody(request) : ''
+    const text = route.hasBody ? await readBody(request, takeTurn) : ''
     try {
       const json = route.hasBody
         ? parseJsonObject(text)
@@ -202,36 +208,52 @@ function httpErrorAnswer(message: string, http: number): HttpAnswer {
  */
 const discardedBytesMax = 64 << 20
 
-async function readBody(request: IncomingMessage): Promise<string> {
+async function readBody(request: IncomingMessage, takeTurn: TakeTurn | undefined): Promise<string> {
   const type = request.headers['content-type'] ?? ''
   if (!/^application\/json\s*(?:;|$)/i.test(type)) {
     throw new HttpError(415, 'send the request as JSON, with "content-type: application/json"')
   }
-  const text = readText(await receiveBytes(request))
+  const text = readText(await receiveBytes(request, takeTurn))
   if (text.ok) return text.value
   throw new HttpError(400, `the body can not be read: ${text.wrong}; ${text.howToFix}`)
 }
 
-/** Collects the body from the stream's events, which costs less than iterating over it. */
-function receiveBytes(request: IncomingMessage): Promise<Buffer> {
+/**
+ * Collects the body from the stream's events, which costs less than iterating over it. If `takeTurn`
+ * is given, the body waits for that as soon as it is large (UPLOAD-3).
+ */
+function receiveBytes(request: IncomingMessage, takeTurn: TakeTurn | undefined): Promise<Buffer> {
   const max = apiLimits.requestBytesMax
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     let bytes = 0
+    let turn: ReturnType<TakeTurn> | undefined
     const finish = (): void => {
+      turn?.then((taken) => taken?.shrinkTo(bytes), reject)
       if (bytes <= max) resolve(Buffer.concat(chunks))
       else reject(new HttpError(413, `a request has at most ${max} bytes`))
     }
     const abort = (): void => reject(new HttpError(400, 'the request ended before its body'))
     if (request.destroyed) abort()
     request.on('end', finish).on('error', abort)
-    request.on('data', (chunk: Buffer) => {
+    const refuse = (error: unknown): void => {
+      // The rest is discarded, so that the client gets to read the refusal.
+      request.off('data', collect).resume()
+      reject(error)
+    }
+    const collect = (chunk: Buffer): void => {
       bytes += chunk.length
       if (bytes <= max) chunks.push(chunk)
+      if (takeTurn !== undefined && turn === undefined && bytes > messageLimits.smallBytesMax) {
+        request.pause()
+        turn = takeTurn()
+        turn.then(() => request.resume(), refuse)
+      }
       if (bytes <= discardedBytesMax) return
       request.pause()
       finish()
-    })
+    }
+    request.on('data', collect)
   })
 }
 

@@ -2,10 +2,14 @@
 // credentials, keep a node from accepting anybody's large requests.
 
 import assert from 'node:assert/strict'
-import type { IncomingMessage } from 'node:http'
+import { EventEmitter } from 'node:events'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { PassThrough } from 'node:stream'
 import test from 'node:test'
 import { SteppedClock } from '#engine/dispatch/permits/testing/stepped-clock'
+import { RestGateway } from './gateway.ts'
 import { RequestTurns, requestTurnLimits } from './request-turns.ts'
+import { Routes } from './routes.ts'
 
 const bodyBytes = 1 << 20
 
@@ -40,4 +44,46 @@ test('UPLOAD-2: a stalled body loses its turn, and one that has arrived keeps it
   send('last', 'key', true)
   await clock.pass(3 * requestTurnLimits.arrivalMsMax)
   assert.deepEqual(started, ['stalled', 'whole'])
+})
+
+test('UPLOAD-3: a large chunked body waits for its turn, and keeps only its own size', async () => {
+  const clock = new SteppedClock()
+  const gateway = new RestGateway({
+    routes: new Routes(['TaskService']),
+    answer: async () => ({}),
+    // This budget holds a request of the largest size, and one and a half of `bodyBytes`.
+    requests: new RequestTurns(clock, async () => true, 16 * 5.5 * bodyBytes),
+    onError() {},
+  })
+  const statuses: Record<string, number> = {}
+  const send = async (name: string, bytes: number): Promise<EventEmitter> => {
+    const request = Object.assign(new PassThrough(), {
+      method: 'POST',
+      url: '/v1/namespaces/default/tasks',
+      headers: { 'content-type': 'application/json' },
+      socket: { remoteAddress: name },
+      complete: true,
+    })
+    const response = new EventEmitter()
+    void gateway
+      .handle(request as never, { authorization: '' }, response as ServerResponse)
+      .then(({ status }) => (statuses[name] = status))
+    request.write(' '.repeat(bytes))
+    await clock.pass(0)
+    request.end('{}')
+    await clock.pass(0)
+    return response
+  }
+  const first = await send('first', bodyBytes)
+  await send('second', bodyBytes)
+  await send('third', bodyBytes)
+  await send('late', bodyBytes)
+  await send('small', 10)
+  const early = { first: 200, second: 200, small: 200 }
+  assert.deepEqual(statuses, early)
+  first.emit('close')
+  await clock.pass(0)
+  assert.deepEqual(statuses, { ...early, third: 200 })
+  await clock.pass(2 * requestTurnLimits.waitMsMax)
+  assert.deepEqual(statuses, { ...early, third: 200, late: 429 })
 })

@@ -4,11 +4,18 @@
 //       refused unread, because the body may hold a report token.
 //   UPLOAD-2. A body that arrives slowly loses its turn, and is read to its end without one. It
 //       takes memory no faster than its sender's link allows.
+//   UPLOAD-3. A chunked body announces no length. Once it has proved large, it waits for a turn of
+//       the largest size, and gives back the rest when it has arrived.
 
 import type { IncomingMessage } from 'node:http'
 import type { Clock } from '#base/clock'
 import { overloaded } from '#engine/kernel/errors'
-import { MessageBudget, messageLimits, type Recipient } from '#engine/kernel/load/message-budget'
+import {
+  MessageBudget,
+  messageLimits,
+  type Recipient,
+  type Turn,
+} from '#engine/kernel/load/message-budget'
 import { readHeapBytes } from '#engine/kernel/memory-plan'
 import { apiLimits } from '#proto'
 import type { Proof } from '../request/context.ts'
@@ -39,10 +46,14 @@ export class RequestTurns {
   }
 
   /** Resolves when the request's body may be read. Rejects with OVERLOADED after a long wait. */
-  async take(request: IncomingMessage, proof: Proof, { peer, onSent }: Recipient): Promise<void> {
-    const announced = Number(request.headers['content-length'] ?? 0)
+  async take(
+    request: IncomingMessage,
+    proof: Proof,
+    { peer, onSent }: Recipient,
+  ): Promise<Turn | undefined> {
+    const announced = Number(request.headers['content-length'] ?? Infinity)
     const bytes = Math.min(announced, apiLimits.requestBytesMax)
-    if (bytes <= messageLimits.smallBytesMax) return
+    if (bytes <= messageLimits.smallBytesMax) return undefined
     const budget = (await this.#isAuthentic(proof)) ? this.#ofKnownCallers : this.#ofStrangers
     const onOver = (release: () => void): void => {
       const timer = this.#clock.after(requestTurnLimits.arrivalMsMax, () => {
@@ -53,8 +64,8 @@ export class RequestTurns {
         release()
       })
     }
-    const waitedMs = await budget.takeTurn(bytes, { peer, onSent: onOver })
-    if (waitedMs <= requestTurnLimits.waitMsMax) return
+    const turn = await budget.takeTurn(bytes, { peer, onSent: onOver })
+    if (turn.waitedMs <= requestTurnLimits.waitMsMax) return turn
     const message = 'this node had no memory for another large request: send fewer at a time'
     throw overloaded('memory', message, 1_000)
   }

@@ -33,6 +33,12 @@ export interface Recipient {
   readonly onSent: (act: () => void) => void
 }
 
+export interface Turn {
+  readonly waitedMs: number
+  /** Gives back what a message does not need, once its size is known. */
+  readonly shrinkTo: (bytes: number) => void
+}
+
 interface Connection {
   readonly peer: string
   sendingBytes: number
@@ -65,9 +71,9 @@ export class MessageBudget {
     return connection.waiting.length > 0 || !this.#fitsConnection(bytes, connection)
   }
 
-  /** Resolves when an answer of about this size may be encoded and sent, with the time waited. */
-  async takeTurn(bytes: number, { peer, onSent }: Recipient): Promise<number> {
-    if (bytes <= messageLimits.smallBytesMax) return 0
+  /** Resolves when an answer of about this size may be encoded and sent. */
+  async takeTurn(bytes: number, { peer, onSent }: Recipient): Promise<Turn> {
+    if (bytes <= messageLimits.smallBytesMax) return { waitedMs: 0, shrinkTo() {} }
     const fromMs = this.#clock.monotonicMs()
     const connection = this.#connections.get(peer) ?? { peer, sendingBytes: 0, waiting: [] }
     this.#connections.set(peer, connection)
@@ -75,23 +81,27 @@ export class MessageBudget {
       connection.waiting.push({ bytes, start })
       this.#startWaiting()
     })
-    let isReleased = false
-    let slowBytes = 0
+    let heldBytes = bytes
+    let isSlow = false
+    const shrinkTo = (keptBytes: number): void => {
+      const freedBytes = heldBytes - keptBytes
+      if (freedBytes <= 0) return
+      heldBytes = keptBytes
+      if (isSlow) this.#slowBytes -= freedBytes
+      this.#release(freedBytes, connection)
+    }
     const release = (): void => {
-      if (isReleased) return
-      isReleased = true
       timer.cancel()
-      this.#slowBytes -= slowBytes
-      this.#release(bytes, connection)
+      shrinkTo(0)
     }
     let timer = this.#clock.after(messageLimits.slowMs, () => {
       timer = this.#clock.after(messageLimits.stalledMs - messageLimits.slowMs, release)
-      slowBytes = bytes
-      this.#slowBytes += slowBytes
+      isSlow = true
+      this.#slowBytes += heldBytes
       this.#startWaiting()
     })
     onSent(release)
-    return this.#clock.monotonicMs() - fromMs
+    return { waitedMs: this.#clock.monotonicMs() - fromMs, shrinkTo }
   }
 
   #release(bytes: number, connection: Connection): void {
