@@ -63,6 +63,23 @@ from schedd._zero_limits import UNSET_FLOAT as _UNSET_FLOAT
 from schedd._zero_limits import UNSET_INT as _UNSET_INT
 '''
 
+# A refusal of 0 advises None, which only the constructor takes. Readers always get a number.
+RATE_LIMIT_INIT = '''
+    def __init__(
+        self,
+        max_dispatches_per_second: float | None = _UNSET_FLOAT,
+        max_burst_size: int = 0,
+        max_concurrent_dispatches: int | None = _UNSET_INT,
+    ) -> None:
+        """In an update, None removes a limit, while a field that is left out stays as it is."""
+        rate, concurrency = max_dispatches_per_second, max_concurrent_dispatches
+        vars(self).update(
+            max_dispatches_per_second=_UNSET_FLOAT if rate is None else rate,
+            max_burst_size=max_burst_size,
+            max_concurrent_dispatches=_UNSET_INT if concurrency is None else concurrency,
+        )
+'''
+
 DECODED = '''
     def decoded(self) -> Any:
         """Decodes `{0}` by its content type, to a JSON value, a string or bytes."""
@@ -220,7 +237,8 @@ class Models:
         text = f"class {name}(TypedDict, total=False):\n"
         if not is_filter:
             base = "(_Policy)" if self.is_policy(name) else ""
-            text = f"@dataclass(frozen=True)\nclass {name}{base}:\n"
+            init = ", init=False" if name == "RateLimit" else ""
+            text = f"@dataclass(frozen=True{init})\nclass {name}{base}:\n"
         text += self.docstring(name) + "\n"
         fields = self.types[name]["fields"]
         for json_name in keep_field_order(name, list(fields)):
@@ -231,6 +249,8 @@ class Models:
             if not is_filter:
                 hint = f"{hint} | None = None" if default == "None" else f"{hint} = {default}"
             text += f"    {attribute}: {hint}\n{self.docstring(f'{name}.{json_name}')}"
+        if name == "RateLimit":
+            text += RATE_LIMIT_INIT
         return text + (DECODED.format(CONTENT[name]) if name in CONTENT else "")
 
     def is_policy(self, name: str) -> bool:

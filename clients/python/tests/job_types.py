@@ -18,6 +18,7 @@ from schedd import (
     Step,
     chain,
 )
+from schedd.models import RateLimit
 from schedd.receiver import AsyncStore, Store
 
 app = App("types")
@@ -141,3 +142,6 @@ def widen_stores(store: Store[int], of_asyncio: AsyncStore[int], handle: AsyncHa
     _store: Store[object] = store
     _of_asyncio: AsyncStore[object] = of_asyncio
     _handle: AsyncHandle[object] = handle
+
+
+assert_type(RateLimit(None, max_concurrent_dispatches=None).max_concurrent_dispatches, int)

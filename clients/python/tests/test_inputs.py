@@ -136,8 +136,8 @@ class ValueTest(unittest.TestCase):
         for one in (policy, pickle.loads(pickle.dumps(policy))):
             mask = build_update_mask(encode_queue({"dead_letter_policy": one}))
             self.assertEqual(mask, "deadLetterPolicy.disabled,deadLetterPolicy.maxCount")
-        no_limit: Any = None
-        limits = {"rate_limit": RateLimit(no_limit), "default_key_limit": RateLimit()}
+        self.assertEqual(RateLimit(None, 0, None), RateLimit())
+        limits = {"rate_limit": RateLimit(None), "default_key_limit": RateLimit()}
         mask = build_update_mask(encode_queue(limits))
         self.assertEqual(mask, "rateLimit.maxDispatchesPerSecond,defaultKeyLimit")
 

@@ -1211,7 +1211,7 @@ class Schedule:
     """Its times in words, as ExplainSchedule gives them."""
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, init=False)
 class RateLimit(_Policy):
     """How fast the tasks of a queue or of a key may start, in the whole cluster."""
 
@@ -1223,6 +1223,20 @@ class RateLimit(_Policy):
     one second's worth, but at least 1. It is never less than a tenth of a second's worth."""
     max_concurrent_dispatches: int = _UNSET_INT
     """The maximum number of attempts in flight at the same time. Unset means no limit."""
+
+    def __init__(
+        self,
+        max_dispatches_per_second: float | None = _UNSET_FLOAT,
+        max_burst_size: int = 0,
+        max_concurrent_dispatches: int | None = _UNSET_INT,
+    ) -> None:
+        """In an update, None removes a limit, while a field that is left out stays as it is."""
+        rate, concurrency = max_dispatches_per_second, max_concurrent_dispatches
+        vars(self).update(
+            max_dispatches_per_second=_UNSET_FLOAT if rate is None else rate,
+            max_burst_size=max_burst_size,
+            max_concurrent_dispatches=_UNSET_INT if concurrency is None else concurrency,
+        )
 
 
 DeadLetterOverflow = Annotated[Literal[
