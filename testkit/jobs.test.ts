@@ -338,6 +338,22 @@ test('a job that has moved still runs in the queue that the application lists', 
   assert.equal((await client.getTask('a')).state, 'COMPLETED')
 })
 
+test('a stored schedule is written again without the options that it never had', async (t) => {
+  const daily = { cron: '@daily' }
+  const report = job('report', { ...daily, overlap: 'buffer-one', catchup: 'all', run() {} })
+  const { client } = await working(t, [report])
+  await client.schedules.create({
+    scheduleId: 'old',
+    ...daily,
+    task: { worker: { handler: 'report' } },
+  })
+  await report.schedule('old', daily)
+  await report.schedule('old', { ...daily, catchup: 'all' })
+  await assert.rejects(report.schedule('old', daily), /catchup: is set in the job/)
+  await report.schedule('old', { ...daily, catchup: 'once', overlap: 'allow-all' })
+  await assert.rejects(report.schedule('old', daily), /overlap: is set in the job/)
+})
+
 test('a foreign schedule and an option that is not inherited are refused', async (t) => {
   const codes: string[] = []
   t.mock.method(process, 'emitWarning', (_: string, { code }: { code: string }) => codes.push(code))

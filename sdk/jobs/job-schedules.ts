@@ -103,19 +103,24 @@ export async function* listSchedules(job: ScheduledJob): AsyncGenerator<Schedule
   }
 }
 
-/** Refuses a `when` that leaves out an option which the caller may expect it to inherit. */
-export function checkUninherited({ declaration }: ScheduledJob, when: When): void {
+/**
+ * Refuses a `when` that leaves out an option which the caller may expect it to inherit. A policy
+ * passes if the stored schedule has its default already, since a program may repeat the call at
+ * each start.
+ */
+export async function checkUninherited(job: ScheduledJob, id: string, when: When): Promise<void> {
+  const { declaration } = job
   const description =
     "is set in the job's definition, which covers only its declared schedule: pass it to " +
     'schedule() too'
-  if ((declaration.overlap ?? 'skip') !== 'skip' && when.overlap === undefined) {
-    throw invalidArgument('overlap', description)
-  }
-  const { catchup } = declaration
-  const mode = typeof catchup === 'string' ? catchup : catchup?.mode
-  if ((mode ?? 'once') !== 'once' && when.catchup === undefined) {
-    throw invalidArgument('catchup', description)
-  }
+  const { overlap = 'skip', catchup } = declaration
+  const mode = (typeof catchup === 'string' ? catchup : catchup?.mode) ?? 'once'
+  const lacksOverlap = overlap !== 'skip' && when.overlap === undefined
+  const lacksCatchup = mode !== 'once' && when.catchup === undefined
+  const stored = lacksOverlap || lacksCatchup ? await findSchedule(job, id) : undefined
+  const own = stored?.task.worker?.handler === job.name ? stored : undefined
+  if (lacksOverlap && own?.overlap !== 'SKIP') throw invalidArgument('overlap', description)
+  if (lacksCatchup && own?.catchup.mode !== 'ONCE') throw invalidArgument('catchup', description)
   const { timeZone = '' } = declaration
   if (timeZone !== '' && timeZone !== 'UTC' && !when.timeZone && dependsOnZone(when)) {
     // Inheriting the zone would move the runs of every schedule that a program writes again.
@@ -135,11 +140,15 @@ function dependsOnZone({ cron, every, calendars = [], endTime }: When): boolean 
   return parseDurationOption(every, 'every') % dayMs === 0
 }
 
-async function readAndCheckOwner(job: ScheduledJob, id: string): Promise<Schedule | undefined> {
-  const schedule = await job.owner.client.schedules.get(id).catch((error: unknown) => {
+function findSchedule(job: ScheduledJob, id: string): Promise<Schedule | undefined> {
+  return job.owner.client.schedules.get(id).catch((error: unknown) => {
     if (error instanceof SchedulerError && error.code === 'SCHEDULE_NOT_FOUND') return undefined
     throw error
   })
+}
+
+async function readAndCheckOwner(job: ScheduledJob, id: string): Promise<Schedule | undefined> {
+  const schedule = await findSchedule(job, id)
   if (schedule !== undefined && schedule.task.worker?.handler !== job.name) {
     const violation = { field: 'id', description: describeOwner(schedule) }
     job.strictness.warnOrRefuse('FOREIGN_SCHEDULE', violation, job.declaration.strict)

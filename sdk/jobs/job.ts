@@ -244,7 +244,7 @@ export class Job<
     checkScheduleOptions(when, '')
     const schedule = await this.buildSchedule(id, when, input, 'input')
     const scheduled = this.toScheduledJob()
-    checkUninherited(scheduled, when)
+    await checkUninherited(scheduled, id, when)
     const immediately = when.immediately === true
     await this.getOwnQueues().send(() => applySchedule(scheduled, schedule, immediately))
   }

@@ -49,7 +49,7 @@ func (d *Definition[In, Out]) Schedule(ctx context.Context, client *Client, id s
 	if err != nil {
 		return nil, err
 	}
-	if err := d.checkUninherited(when); err != nil {
+	if err := d.checkUninherited(ctx, client, id, when); err != nil {
 		return nil, err
 	}
 	// Other calls need no read, since the server refuses to replace another job's schedule.
@@ -239,8 +239,9 @@ func findScheduledHandler(schedule *Schedule) string {
 var zonelessCron = regexp.MustCompile(`^(\*(/(1|3|5|15))? \* \* \* \*(\n|$))+$`)
 
 // checkUninherited refuses a when that leaves out an option of the job's declared schedule, which
-// the caller may expect it to inherit.
-func (d *Definition[In, Out]) checkUninherited(when When) error {
+// the caller may expect it to inherit. A policy passes if the stored schedule has its default
+// already, since a program may repeat the call at each start.
+func (d *Definition[In, Out]) checkUninherited(ctx context.Context, client *Client, id string, when When) error {
 	if d.when == nil {
 		return nil
 	}
@@ -252,10 +253,20 @@ func (d *Definition[In, Out]) checkUninherited(when When) error {
 		// Inheriting the zone would move the runs of every schedule that a program writes again.
 		return invalid("When.TimeZone", fmt.Sprintf(`%s, as %q or "UTC"`, why, zone))
 	}
-	if cmp.Or(d.when.Overlap, OverlapSkip) != OverlapSkip && when.Overlap == "" {
+	lacksOverlap := cmp.Or(d.when.Overlap, OverlapSkip) != OverlapSkip && when.Overlap == ""
+	lacksCatchup := cmp.Or(d.when.Catchup.Mode, CatchupOnce) != CatchupOnce && when.Catchup.Mode == ""
+	if !lacksOverlap && !lacksCatchup {
+		return nil
+	}
+	stored, err := client.Schedules.Get(ctx, id)
+	if err != nil && !errors.Is(err, ErrScheduleNotFound) {
+		return err
+	}
+	isNew := err != nil || findScheduledHandler(stored) != d.name
+	if lacksOverlap && (isNew || stored.OverlapPolicy != OverlapSkip) {
 		return invalid("When.Overlap", why)
 	}
-	if cmp.Or(d.when.Catchup.Mode, CatchupOnce) != CatchupOnce && when.Catchup.Mode == "" {
+	if lacksCatchup && (isNew || stored.Catchup.Mode != CatchupOnce) {
 		return invalid("When.Catchup", why)
 	}
 	return nil

@@ -354,6 +354,13 @@ func foreignSchedules(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Appli
 			t.Errorf("call %d was not refused: %v", at, err)
 		}
 	}
+	// A stored schedule that has the defaults already is not refused for them.
+	all.Overlap = schedd.OverlapBufferOne
+	eager := schedd.Define[none, none]("eager").Scheduled(all, none{})
+	must(schedd.Define[none, none]("eager").Schedule(ctx, client, "old", yearly, none{}))
+	must(eager.Schedule(ctx, client, "old", yearly, none{}))
+	must(eager.Schedule(ctx, client, "old", all, none{}))
+	expect(t, errors.Is(errorOf(eager.Schedule(ctx, client, "old", yearly, none{})), schedd.ErrInvalidArgument), "true")
 	if err := schedd.Define[none, none]("other").Unschedule(ctx, client, "of-lax"); err != nil {
 		t.Fatal(err)
 	}

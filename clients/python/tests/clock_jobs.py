@@ -72,13 +72,18 @@ class JobsTest(unittest.TestCase):
             lax.schedule("of-lax", plain)
         with self.assertRaisesRegex(SchedulerError, "catchup"):
             eager.schedule("of-eager", plain)
+        # A stored schedule that has the default already is not refused for it.
+        eager.schedule("of-eager", {**plain, "catchup": "once"})
+        eager.schedule("of-eager", plain)
+        eager.schedule("of-eager", {**plain, "catchup": "all"})
+        self.assertRaisesRegex(SchedulerError, "catchup", eager.schedule, "of-eager", plain)
         skip: Any = {"overlap_policy": "skip"}
         with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
             lax.schedule("of-lax", {**skip, "every": "2d"})
         with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
             lax.schedule("of-lax", {**skip, "cron": ["*/5 * * * *", "*/10 * * * *"]})
         lax.schedule("of-lax", {**skip, "cron": "*/5 * * * *"})
-        lax.schedule("of-lax", {**skip, "every": "36h"})
+        lax.schedule("of-lax", {"every": "36h"})
         with self.assertRaisesRegex(SchedulerError, "belongs to the job lax"):
             strict.schedule("of-lax", when)
 

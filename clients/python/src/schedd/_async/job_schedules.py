@@ -39,6 +39,19 @@ class AsyncJobSchedules:
         if _lacks_first_run(stored) and stored.state == "ACTIVE":
             await self._schedules.trigger(schedule_id, request_id=_FIRST_RUN)
 
+    async def require_defaults(self, schedule_id: str, policies: Sequence[str], why: str) -> None:
+        """Refuses a call that leaves out these policies, unless it would not change them.
+
+        A program may repeat the call for a stored schedule at each start.
+        """
+        stored = await self._find(schedule_id)
+        if stored is None or _find_handler(stored) != self._job:
+            raise invalid_argument(policies[0], why)
+        if "overlap_policy" in policies and stored.overlap_policy != "SKIP":
+            raise invalid_argument("overlap_policy", why)
+        if "catchup" in policies and stored.catchup and stored.catchup.mode != "ONCE":
+            raise invalid_argument("catchup", why)
+
     async def delete(self, schedule_id: str) -> list[str]:
         await self._read_and_check_owner(schedule_id)
         path = self._schedules._path(schedule_id)
@@ -92,14 +105,17 @@ class AsyncJobSchedules:
             why = f"the schedule {schedule_id} belongs to another application's job {self._job}"
             raise invalid_argument("schedule_id", why)
 
-    async def _read_and_check_owner(self, schedule_id: str) -> Schedule | None:
+    async def _find(self, schedule_id: str) -> Schedule | None:
         try:
-            schedule = await self._schedules.get(schedule_id)
+            return await self._schedules.get(schedule_id)
         except SchedulerError as error:
             if error.code != "SCHEDULE_NOT_FOUND":
                 raise
             return None
-        if _find_handler(schedule) != self._job:
+
+    async def _read_and_check_owner(self, schedule_id: str) -> Schedule | None:
+        schedule = await self._find(schedule_id)
+        if schedule is not None and _find_handler(schedule) != self._job:
             why = _describe_owner(schedule)
             self._strictness.warn_or_refuse("FOREIGN_SCHEDULE", "schedule_id", why)
         return schedule

@@ -53,6 +53,10 @@ from schedd.models import Callback, Schedule, Target, WorkerTarget
 NAME_CHARACTERS_MAX = 120
 _DECIDE_THE_ID = ("task_id", "dedupe", "ordering_key", "request_id", "if_exists")
 _VARIADIC = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
+_NOT_INHERITED = (
+    "is set in the job's definition, which covers only its declared schedule: "
+    "pass it to schedule() too"
+)
 
 
 @dataclass
@@ -192,6 +196,8 @@ class Job[**P, R]:
         If another declared job has a schedule with this id, it raises `SCHEDULE_EXISTS`.
         """
         plan = self._plan_schedule(when, self._definition.signature.name_arguments(args, kwargs))
+        if left_out := self._list_uninherited_policies(when):
+            self._open_schedules().require_defaults(schedule_id, left_out, _NOT_INHERITED)
         apply = functools.partial(self._open_schedules().apply, schedule_id, *plan)
         if not self._app._join_transaction(apply):
             apply()
@@ -201,6 +207,9 @@ class Job[**P, R]:
     ) -> None:
         """The asyncio version of `schedule`."""
         plan = self._plan_schedule(when, self._definition.signature.name_arguments(args, kwargs))
+        if left_out := self._list_uninherited_policies(when):
+            schedules = self._open_async_schedules()
+            await schedules.require_defaults(schedule_id, left_out, _NOT_INHERITED)
         apply = functools.partial(self._open_schedules().apply, schedule_id, *plan)
         if not await self._app._ajoin_transaction(apply):
             await self._open_async_schedules().apply(schedule_id, *plan)
@@ -453,23 +462,23 @@ class Job[**P, R]:
         """Returns the fields of a run-time schedule, and whether a new one starts at once."""
         fields = self._build_schedule(when, named)
         own = self._definition.options
-        why = (
-            "is set in the job's definition, which covers only its declared schedule: "
-            "pass it to schedule() too"
-        )
-        overlap = own.get("overlap_policy") or "skip"
-        if overlap.lower() != "skip" and not when.get("overlap_policy"):
-            raise invalid_argument("overlap_policy", why)
-        catchup: Any = own.get("catchup")
-        mode = catchup["mode"] if isinstance(catchup, Mapping) and "mode" in catchup else catchup
-        mode = getattr(mode, "mode", mode)
-        if isinstance(mode, str) and mode.lower() in ("skip", "all") and not when.get("catchup"):
-            raise invalid_argument("catchup", why)
         zone, default = own.get("time_zone"), dict(fields).get("time_zone", "UTC")
         if zone and zone != default and not when.get("time_zone") and depends_on_zone(when):
             # Inheriting the zone would move the runs of every schedule that is written again.
-            raise invalid_argument("time_zone", f"{why}, as {zone!r} or {default!r}")
+            raise invalid_argument("time_zone", f"{_NOT_INHERITED}, as {zone!r} or {default!r}")
         return fields, bool(encode(bool, when.get("immediately"), "immediately"))
+
+    def _list_uninherited_policies(self, when: Mapping[str, Any]) -> list[str]:
+        """Lists the policies that the definition changes from their defaults, and `when` omits."""
+        own = self._definition.options
+        catchup: Any = own.get("catchup")
+        mode = catchup["mode"] if isinstance(catchup, Mapping) and "mode" in catchup else catchup
+        mode = getattr(mode, "mode", mode)
+        is_changed = {
+            "overlap_policy": (own.get("overlap_policy") or "skip").lower() != "skip",
+            "catchup": isinstance(mode, str) and mode.lower() in ("skip", "all"),
+        }
+        return [name for name in is_changed if is_changed[name] and not when.get(name)]
 
     def _build_schedule(
         self, when: Mapping[str, Any], named: Mapping[str, object]
