@@ -8,6 +8,7 @@
 // Other callbacks report an event, and are delivered whatever has happened since.
 
 import { isKnownDone } from '../attempts/late-success.ts'
+import { cancelDescendants } from '../groups/begin-sweep.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { addExtra, changeTask, markEnded, type State } from '../state.ts'
@@ -35,7 +36,10 @@ export function cancelOutdatedHandlers(state: State, job: TaskRecord): void {
   for (let count = Math.max(0, redriveCount - failuresMax); count <= redriveCount; count += 1)
     callbacks.push(...listCallbacksOfEnd(state, job, 'DEAD_LETTER', count))
   for (const callback of callbacks) {
-    if (callback.state === 'FAILED' || isWaiting(callback)) cancelIfFailureIsOver(state, callback)
+    if (isWaiting(callback)) cancelIfFailureIsOver(state, callback)
+    // The handler may have failed because its children did, and those would outlive it in turn.
+    else if (callback.state === 'FAILED' && cancelIfFailureIsOver(state, callback))
+      cancelDescendants(state, callback)
   }
   state.expiriesLeft -= callbacks.length
 }
