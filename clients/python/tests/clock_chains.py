@@ -169,6 +169,28 @@ class ChainsTest(unittest.TestCase):
                 self.assertEqual(done[-1], f"pay-{name}")
             self.assertEqual((handle.state(), len(done)), ("COMPLETED", 6))
 
+    def test_a_branch_of_gather_does_not_take_the_start_of_a_deferred_one(self) -> None:
+        sent = list[str]()
+
+        @self.app.job
+        def send(name: str) -> None:
+            sent.append(name)
+
+        def review(name: str) -> None:
+            step.wait_for(name, bool, timeout="1d")
+            if name == "a":
+                step.run("note", lambda: None)
+            self.app.start_jobs(send.prepare(name))
+
+        @self.app.job
+        def reviews() -> None:
+            step.gather(lambda: review("a"), lambda: review("b"))
+
+        self.cluster.run(self.app)
+        handle = reviews.enqueue()
+        self.cluster.advance("2d")
+        self.assertEqual((handle.state(), sorted(sent)), ("COMPLETED", ["a", "b"]))
+
     def test_no_branch_of_gather_takes_a_step_without_a_stored_wait(self) -> None:
         is_rolled_back, paid = False, list[str]()
 

@@ -26,7 +26,7 @@ from schedd._jobs.middleware import Middleware, build_retry_test, check_middlewa
 from schedd._jobs.options import Digest, JobDefaults, JobOptions, to_queue_fields, to_task_fields
 from schedd._jobs.producer import Connection, EnqueueHook, Producer, check_enqueue_hook
 from schedd._jobs.running_apps import RunningJobs
-from schedd._jobs.starts import Start
+from schedd._jobs.starts import Start, is_start_deferred
 from schedd._jobs.worker import AppWorker
 from schedd._own_queues import encode_own_queue
 from schedd._sync.awaited import AwaitedJobs
@@ -243,6 +243,8 @@ class App(Producer):
         In a batch job, `task` says which task of `current_batch()` is their parent.
         """
         attempt = task or current_task()
+        if is_start_deferred(attempt):
+            return
         start = Start(attempt, what)
         with start:
             self.client.groups.start(attempt, start.children, policy=start.policy)
@@ -254,9 +256,11 @@ class App(Producer):
         attempt = task or current_task()
         # The start is registered outside the coroutine, so that a forgotten `await` fails the
         # attempt instead of silently starting nothing.
-        start = Start(attempt, what)
+        start = None if is_start_deferred(attempt) else Start(attempt, what)
 
         async def send_all() -> None:
+            if start is None:
+                return
             with start:
                 await self.async_client.groups.start(attempt, start.children, policy=start.policy)
 

@@ -70,6 +70,16 @@ def _is_never_valid(error: SchedulerError) -> bool:
     )
 
 
+def is_start_deferred(task: WorkerTask) -> bool:
+    """Returns whether a start must be left to the next pass, because this one has deferred a step.
+
+    The halted branch of `gather` may start children too. A later branch would take the number of
+    that start, so that the next pass would run its children twice, and the others never.
+    """
+    is_outside_steps = task._steps is not None and running_step.get() is None
+    return is_outside_steps and task._steps.find_own().plans.has_deferred_step
+
+
 def check_starts(task: WorkerTask) -> None:
     """Raises the error of the first failed start. It is called after the handler has returned."""
     for start in task._starts:

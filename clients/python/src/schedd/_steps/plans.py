@@ -80,9 +80,13 @@ class StepPlans:
         self.flow = StepFlow(self.order, task)
 
     @property
+    def has_deferred_step(self) -> bool:
+        return isinstance(self.flow.failure, StepDeferred)
+
+    @property
     def may_repeat_pass(self) -> bool:
         """Whether the job can run again in this attempt, with the steps of the same assignment."""
-        return isinstance(self.flow.failure, StepDeferred) and not self._has_begun_step
+        return self.has_deferred_step and not self._has_begun_step
 
     def end_deferred_pass(self, ticket: Ticket) -> Plan:
         """Gives threads a grace to claim their waits, once the branches of `gather` have run."""
@@ -276,7 +280,7 @@ class StepPlans:
 
     def _halt_if_deferred(self) -> None:
         """Keeps the assignment's steps current, since the next pass will replay those again."""
-        if isinstance(self.flow.failure, StepDeferred):
+        if self.has_deferred_step:
             raise StepPending
 
     def _check_job(self, name: str) -> None:
