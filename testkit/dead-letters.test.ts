@@ -241,6 +241,40 @@ test("a failed child expires once its parent's rerun has done its work, and only
   assert.deepEqual(await count(), {})
 })
 
+for (const after of [['a'], []]) {
+  test(`a settled parent can start a removed child again, after [${after}]`, async (t) => {
+    const { schedd, client, clock, charge, provider } = await startShop(t)
+    t.mock.method(process, 'emitWarning', () => {})
+    const a = charge.with('a', { name: 'a' })
+    // This says what b waits for in each run. A run without a plan starts nothing.
+    const plans = [undefined, ['a'], undefined, after]
+    const report = job('report', {
+      async run(_: void, { start }) {
+        const plan = plans.shift()
+        if (plan) await start(all([a, charge.with('b', { name: 'b', after: plan })]))
+        if (plans.length === 2) throw new NonRetryableError('broken')
+      },
+    })
+    await schedd.work(application({ name: 'reports', jobs: [report] }), quiet)
+    const original = await report.enqueue()
+    await clock.advance('1h')
+    const handle = await original.runAgain()
+    await clock.advance('1h')
+    const children = await Array.fromAsync(handle.children())
+    const findId = (attemptCount: number): string =>
+      children.find((child) => child.attemptCount === attemptCount)?.taskId ?? ''
+    await original.runAgain({ force: true })
+    await clock.advance('9d')
+    await client.deleteTask(findId(0))
+    provider.isDown = false
+    await handle.retry({ force: true })
+    await clock.advance('1h')
+    await client.retryTask(findId(1), { force: true })
+    await clock.advance('1h')
+    assert.deepEqual(provider.charged.sort(), ['a', 'b'])
+  })
+}
+
 test('running a parent again leaves a child whose dead letter was cancelled', async (t) => {
   const { client, clock, bill, provider } = await startShop(t)
   t.mock.method(process, 'emitWarning', () => {})

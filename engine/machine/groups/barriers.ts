@@ -116,9 +116,14 @@ function forEachWaiter(
 ): void {
   const link = task.extra?.family?.link
   if (link === undefined) return
-  for (const key of link.followers) {
+  // A settled parent lets its children go, and starts them again if its redrive is forced. A key
+  // may then be listed twice, or name a new child that does not wait for this task.
+  const mayBeStale = isRuleActive(state, 'deadLettersStay')
+  for (const key of mayBeStale ? new Set(link.followers) : link.followers) {
     const successor = readChild(state.tasks, key, link.parentNumber)
-    if (successor !== undefined) visit(successor, 'before')
+    if (successor === undefined) continue
+    if (!mayBeStale || successor.extra?.family?.link?.after.includes(link.name))
+      visit(successor, 'before')
   }
   const parent = parentOf(state.tasks, task)
   if (parent !== undefined) visit(parent, link.stage)
