@@ -10,7 +10,6 @@ import { apiLimits, findTaskIdProblem } from '#proto'
 import { computeRequestHash, locate, type Located } from '#engine/api/request/shard-calls'
 import {
   checkNamespace,
-  checkNewId,
   checkPayload,
   type InputContext,
 } from '#engine/api/request/validate'
@@ -112,7 +111,6 @@ const noBytes = new Uint8Array(0)
 const formerIdPattern = /^(?:[od]-[0-9a-f]{26}@[0-9a-f]{32}|[\w.:~-]{1,200}@rerun-[0-9a-f]{16})$/
 
 function checkChosenId(v: Violations, path: string, { taskId }: WireTask): void {
-  checkNewId(v, `${path}task_id`, taskId)
   const problem = taskId ? findTaskIdProblem(taskId) : undefined
   if (problem !== undefined) v.add(`${path}task_id`, problem)
 }
