@@ -150,7 +150,7 @@ const overlaps: readonly Step[] = ['SKIP', 'BUFFER_ONE', 'BUFFER_ALL', 'CANCEL_O
       spec: { cron: ['0 0 1 7 *'] },
       taskTemplate: { queue: 'stopped', target: webhook('ok') },
       overlapPolicy: `OVERLAP_POLICY_${policy}`,
-      maxConcurrentRuns: policy === 'ALLOW_ALL' ? 0 : 1,
+      maxConcurrentRuns: policy === 'ALLOW_ALL' ? undefined : 1,
     }),
     ...['1', '2'].map((text) => ({
       call: `POST /v1/namespaces/default/schedules/${scheduleId}:trigger`,
