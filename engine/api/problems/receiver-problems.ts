@@ -11,8 +11,13 @@ import type { ProblemInputs } from './scene.ts'
 import { earliest, laterSample, targetOfHost } from './survey.ts'
 
 const window = formatRoughDuration(receiverLimits.windowMs)
+/** How long a failing receiver stays a problem if no task waits for it. */
+const unusedAfterMs = 60_000
 
-export function findFailingReceivers(namespace: string, { survey }: ProblemInputs): Problem[] {
+export function findFailingReceivers(
+  namespace: string,
+  { survey, nowMs }: ProblemInputs,
+): Problem[] {
   return survey.receiversOf(namespace).flatMap((stats): Problem[] => {
     const { host, attemptCount, failureCount, lastError, lastFailureMs } = stats
     const trouble = describeTrouble(stats)
@@ -23,6 +28,10 @@ export function findFailingReceivers(namespace: string, { survey }: ProblemInput
       stats.waitingCount,
       retrying.reduce((sum, queue) => sum + queue.retrying, 0),
     )
+    // The statistics remember failures for much longer than they matter, for example after the
+    // tasks have moved to another host. A queue has only one sample, so `count` can miss retries.
+    const isUnused = count === 0 && queues.every((queue) => queue.retrying === 0)
+    if (isUnused && trouble.stopsWork && nowMs - lastFailureMs > unusedAfterMs) return []
     // Prefer a sample from a stored attempt, because it includes the response body.
     const stored = retrying
       .map(({ retryingSample }) => retryingSample)
@@ -36,7 +45,10 @@ export function findFailingReceivers(namespace: string, { survey }: ProblemInput
           `${failureCount} of ${formatCount(attemptCount, 'attempt')} failed ` +
             `in the last ${window}.`,
       ),
-      remedy: 'Fix the receiver. Its tasks resume automatically.',
+      remedy:
+        count > 0
+          ? 'Fix the receiver. Waiting tasks resume automatically, but dead letters need a retry.'
+          : 'Fix the receiver, and then retry the tasks that have failed.',
       command: 'target receivers',
     })
     // If no task waits for the receiver, show only the dead letters that it caused.

@@ -160,7 +160,9 @@ export class ConditionReader {
     for (const event of events) {
       const { type, key, queue } = event
       const hasFailed = type === 'TASK_FAILED' || type === 'TASK_RETRYING'
-      if (hasFailed) samples?.invalidate(siblingKey(key, queue))
+      // An update may give a retrying task another target, and its sample names the target.
+      const mayHaveMoved = type === 'TASK_UPDATED' && event.state === 'RETRYING'
+      if (hasFailed || mayHaveMoved) samples?.invalidate(siblingKey(key, queue))
       if (followed !== undefined) trackEvent(followed, machine, event)
       settled?.note(machine, event)
     }

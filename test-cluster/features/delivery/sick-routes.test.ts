@@ -229,3 +229,27 @@ test('a failing route stays a problem after a thousand other hosts have displace
     assert.match(problems.map(({ title }) => title).join(), /app.example is failing at \/bad/)
   })
 })
+
+test('a failing receiver is no problem for long once its tasks have moved', () => {
+  const answer = (url: string): SceneAnswer =>
+    url.endsWith('/bad') ? { ...serverError, error: 'down' } : {}
+  return playScene({ nodes: 1, shards: 1, answer }, async (scene) => {
+    const retryPolicy = { minBackoff: { seconds: 3_000 }, maxBackoff: { seconds: 3_000 } }
+    await scene.createTasks('bad', 1, { ...webhookTo('app', 'bad'), retryPolicy })
+    const listRemedies = async (): Promise<string> => {
+      const { problems } = await scene.call('ListProblems', {})
+      const ofReceivers = problems.filter(({ kind }) => kind === 'PROBLEM_KIND_RECEIVER_DOWN')
+      return ofReceivers.map(({ remedy }) => remedy).join()
+    }
+    await scene.pass(10)
+    assert.match(await listRemedies(), /Waiting tasks resume automatically/)
+    const { tasks } = await scene.call('ListTasks', {})
+    const taskId = tasks[0]?.taskId ?? ''
+    await scene.call('UpdateTask', { task: { taskId, ...webhookTo('other') } })
+    await scene.pass(15)
+    assert.match(await listRemedies(), /retry the tasks that have failed/)
+    await scene.call('RunTask', { taskId })
+    await scene.pass(50)
+    assert.equal(await listRemedies(), '')
+  })
+})
