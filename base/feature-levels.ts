@@ -177,6 +177,8 @@ export const rulesSince = {
   removalsRememberRuns: 17,
   /** A dead letter stays unless a user's retention covers it, and a cancel ends it (DEAD-1). */
   deadLettersStay: 17,
+  /** A bulk cancel of waiting tasks leaves out one that has started since it was listed. */
+  bulkCancelsSpareStarted: 17,
   /** A run that a pause skips or lets expire has no MISSED callback (CALLBACK-4). */
   pausesCallNoHandler: 17,
   /** An update of a schedule's runs gives manual and backfilled ones its payload and target. */
@@ -232,4 +234,8 @@ export const metadataSince = {
   newNodeId: 10,
   /** The catalog is stored as rows, instead of in the meta row (catalog-rows.ts). */
   catalogRows: 12,
+  /** The end of a backup is recorded as an event. */
+  backupEvents: 17,
+  /** An audit record names the operation that its call has started. */
+  auditedOperations: 17,
 } as const

@@ -366,6 +366,12 @@ export const eventKind: MessageKind = {
   ],
 }
 
+/** A call that starts an operation has the code 0 even if that operation fails later. */
+function describeAuditedOperation(event: Json): string {
+  const state = text(object(event['operation'])['state']).replace('OPERATION_STATE_', '')
+  return `${text(event['operationId'])} ${state}`.trim()
+}
+
 export const auditKind: MessageKind = {
   message: 'AuditEvent',
   name: 'audit event',
@@ -377,6 +383,7 @@ export const auditKind: MessageKind = {
     { header: 'DID', cell: (event) => text(event['method']).replace('sched.v1.', '') },
     { header: 'TO', cell: (event) => text(event['resource']) },
     { header: 'CODE', cell: (event) => text(event['statusCode']) || '0' },
+    { header: 'OPERATION', cell: describeAuditedOperation },
     { header: 'FROM', wide: true, cell: (event) => text(event['sourceAddress']) },
     { header: 'CHANGE', wide: true, cell: (event) => text(event['change']) },
   ],

@@ -200,6 +200,12 @@ export interface CancelTask extends ConditionalWrite {
    * after a filter has selected it as unfinished is not lost.
    */
   readonly endsDeadLetter?: boolean | undefined
+  /**
+   * If true, a task that has a lease is refused with VERSION_MISMATCH. A filter has selected it as
+   * waiting, and it has started since. Its receiver may have it by now, so CANCELLED would be false.
+   * `expectedVersion` cannot do this, because a waiting parent's version changes with each child.
+   */
+  readonly sparesStarted?: boolean | undefined
 }
 
 /** Records that a copy of its parent has done a dead letter's work, unless it has changed since. */

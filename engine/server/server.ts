@@ -11,6 +11,7 @@ import { HealthImplementation } from 'grpc-health-check'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
+import { isKnown } from '#engine/cluster/metadata/feature-levels'
 import { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import {
   clientCertificateName,
@@ -172,7 +173,7 @@ export function buildApiHandlers(node: ApiNode): Api {
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
   const metadata = new MetadataReader(() => node.metadata, clock)
   const events = new EventService({ ...context, metadata })
-  const audits = new AuditService(metadata)
+  const audits = new AuditService(metadata, () => store.table)
   const maps = new ShardMaps({ self: node.self, clock: node.clock, read: () => shardMap(node) })
   const sender = new ChannelSender({ ...context, config: () => node.config, route })
   const reader = new ProblemReader({ ...context, workers, readFindings: () => readFindings(node) })
@@ -232,7 +233,9 @@ export function buildApiHandlers(node: ApiNode): Api {
   })
   const checked = withWriteGate(withKnownNamespaces(leveled, context), writeGate)
   const authorized = guard?.withAuthorization(checked) ?? checked
-  const audited = withAudit(authorized, { clock, random, write, backlog, warn, table, keepsFields })
+  const keepsOperations = (): boolean => isKnown(node.metadata.levels, 'auditedOperations')
+  const audit = { clock, random, write, backlog, warn, table, keepsFields, keepsOperations }
+  const audited = withAudit(authorized, audit)
   const gated = withMigrationGate(audited, node)
   const calls = withAnswerTurns(guard?.withAuthentication(gated) ?? gated, node.clock)
   return { unary: calls, streams: withMigrationGateOnStreams(streams, node), gateway, maps, guard }

@@ -1,5 +1,7 @@
 // Implements ListAuditEvents, which filters and pages the audit log, newest first.
 
+import { decodeOperation } from '#engine/catalog/operation-record'
+import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { AuditPosition, AuditRecord } from '#engine/cluster/metadata/audit-log'
 import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import { Violations } from '#engine/kernel/violations'
@@ -20,9 +22,11 @@ const truncateName = (name: string): string => name.slice(0, apiLimits.urlCharsM
 
 export class AuditService {
   private readonly metadata: Pick<MetadataReader, 'audits'>
+  private readonly table: () => ResourceReader
 
-  constructor(metadata: Pick<MetadataReader, 'audits'>) {
+  constructor(metadata: Pick<MetadataReader, 'audits'>, table: () => ResourceReader) {
     this.metadata = metadata
+    this.table = table
   }
 
   async list(request: Request, call: CallContext): Promise<Output<'ListAuditEventsResponse'>> {
@@ -32,6 +36,7 @@ export class AuditService {
     v.check()
     const stale = request.consistency === 'READ_CONSISTENCY_STALE'
     const query = { before, limit, matches: buildRecordFilter(request) }
+    const toWire = (record: AuditRecord): WireAudit => recordToWire(record, this.table)
     let found = await this.metadata.audits(query, stale ? undefined : call.timeoutMs)
     let auditEvents = messagesThatFit('AuditEvent', found.records, toWire)
     // The records do not all fit into one response. Only the audit log can compute the token of a
@@ -67,7 +72,8 @@ function parsePageToken(v: Violations, text: string): AuditPosition | undefined 
   return { index, place }
 }
 
-function toWire(record: AuditRecord): WireAudit {
+function recordToWire(record: AuditRecord, table: () => ResourceReader): WireAudit {
+  const started = record.operation ? table().get('operation', record.operation) : undefined
   return {
     auditEventId: record.id,
     time: toTimestamp(record.atMs),
@@ -79,6 +85,8 @@ function toWire(record: AuditRecord): WireAudit {
     statusCode: record.status,
     requestId: truncateName(record.requestId),
     change: record.change,
+    operationId: record.operation ?? '',
+    operation: started === undefined ? null : decodeOperation(started.value).operation,
     fields: (record.fields ?? []).map(([path, oldValue, newValue]) => ({
       path,
       oldValue,

@@ -40,6 +40,7 @@ async function recordsOf(
     write,
     warn,
     table: () => table,
+    keepsOperations: () => true,
   }
   const codec = apiCodec(`${path.split('/')[1]}Request` as MessageName)
   const [audited] = Object.values(withAudit({ [path]: handler }, context)) as [Handler]
@@ -61,6 +62,16 @@ test('an audit record has the actor, source, change and status', async () => {
   assert.deepEqual(JSON.parse(change), { queueId: 'mail', reason: 'maintenance' })
   const refuse: Handler = () => Promise.reject(new SchedulerError('RESOURCE_NOT_FOUND', 'no'))
   assert.equal((await recordsOf('QueueService/PauseQueue', pause, refuse))[0]?.status, 5)
+})
+
+test('a failed apply is recorded as failed, and a backup names its operation', async () => {
+  const changes = [{ error: null }, { error: { code: 9 } }]
+  const [apply] = await recordsOf('ConfigService/ApplyResources', {}, async () => ({ changes }))
+  assert.equal(apply?.status, 9)
+  const start: Handler = async () => ({ operation: { operationId: 'op-1' } })
+  const [backup] = await recordsOf('ClusterService/CreateBackup', {}, start)
+  const [stop] = await recordsOf('OperationService/CancelOperation', {}, start)
+  assert.deepEqual([backup?.operation, stop?.status, stop?.operation], ['op-1', 0, undefined])
 })
 
 test('reads, dry runs and task changes are not audited', async () => {

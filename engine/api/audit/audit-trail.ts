@@ -67,6 +67,8 @@ export interface AuditContext {
    * fields (TOPOLOGY-18).
    */
   readonly keepsFields?: () => boolean
+  /** Returns whether the cluster's feature level allows records to name an operation. */
+  readonly keepsOperations?: () => boolean
   readonly write: (record: AuditRecord) => void
   /**
    * Returns a promise to wait for while so many records are unwritten that a batch's records would
@@ -113,7 +115,8 @@ function wrapWithAudit(of: AuditedMethod, context: AuditContext): Handler {
         const differences =
           error === undefined ? tryOrUndefined(() => differ?.(answer, namespace)) : []
         const fields = toAuditedFields(differences ?? [])
-        const status = error === undefined ? 0 : toRichStatus(error).code
+        const status = error === undefined ? findApplyStatus(answer) : toRichStatus(error).code
+        const operation = context.keepsOperations?.() ? findStartedOperation(method, answer) : ''
         for (const one of splitBatchCall({ method, request, answer, status })) {
           context.write({
             id: `${atMs.toString(36)}-${context.random(1, 2 ** 48).toString(36)}`,
@@ -131,6 +134,7 @@ function wrapWithAudit(of: AuditedMethod, context: AuditContext): Handler {
               withoutSecrets(one.request),
             ),
             ...(fields.length > 0 && { fields }),
+            ...(operation !== '' && { operation }),
           })
         }
       } catch (mistake) {
@@ -152,6 +156,19 @@ function wrapWithAudit(of: AuditedMethod, context: AuditContext): Handler {
       throw error
     }
   }
+}
+
+/** An apply answers OK even if it has changed nothing, and reports each resource's error inside. */
+function findApplyStatus(answer: object): number {
+  const { changes = [] } = answer as Partial<MessageOutputs['ApplyResourcesResponse']>
+  return changes.find(({ error }) => error)?.error?.code ?? 0
+}
+
+function findStartedOperation(method: string, answer: object): string {
+  // This call answers with the operation that it stops, whose end is not the call's failure.
+  if (method === 'CancelOperation') return ''
+  const { operation } = answer as { readonly operation?: MessageOutputs['Operation'] | null }
+  return operation?.operationId ?? ''
 }
 
 interface RecordedCall {

@@ -15,6 +15,9 @@ import { type EventContext, eventSources, readEvents } from './event-source.ts'
 import { eventLimits, EventWatch, type WatchCall } from './event-watch.ts'
 import { readToken, compileEventFilter, writeToken } from './event-wire.ts'
 
+/** Only the metadata group records these events. */
+const clusterTypes = /^EVENT_TYPE_(?:CLUSTER|NODE|CLOCK|LEADER|BACKUP)_/
+
 export class EventService {
   private readonly context: EventContext
   private watchers = 0
@@ -70,7 +73,9 @@ export class EventService {
     const { types, taskId, scheduleId, time } = request
     const wanted = compileEventFilter({ namespace, types, filter: {}, taskId, scheduleId, time })
     const deadlineMs = this.context.clock.monotonicMs() + call.timeoutMs
-    const shards = eventSources(this.context)
+    // A busy shard's scan would end the page before it has reached a rare event of the cluster.
+    const isOfCluster = types.length > 0 && types.every((type) => clusterTypes.test(type))
+    const shards = eventSources(this.context).filter((shard) => shard === 0 || !isOfCluster)
     const { events, next } = await listEvents(
       (shard, query) => readEvents(this.context, shard, query, deadlineMs),
       { shards, from: positions, wanted, pageSize },

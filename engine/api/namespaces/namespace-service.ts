@@ -60,11 +60,20 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
 
   cascade({ view, store: { table } }, { id }) {
     const others = queueCount(view, id) + view.calendars(id).length + view.connections(id).length
-    assertNone(id, others, 'queues, calendars or connections')
-    assertNone(id, secretCount(table, id), 'secrets or credentials')
+    assertNone(
+      id,
+      others,
+      others === 1 ? 'queue, calendar or connection' : 'queues, calendars or connections',
+    )
+    const secrets = secretCount(table, id)
+    assertNone(id, secrets, secrets === 1 ? 'secret or credential' : 'secrets or credentials')
     const notifying =
       table.list('rule', keyPrefix(id)).length + table.list('channel', keyPrefix(id)).length
-    assertNone(id, notifying, 'notification rules or channels')
+    assertNone(
+      id,
+      notifying,
+      notifying === 1 ? 'notification rule or channel' : 'notification rules or channels',
+    )
     const keys = buildKeyRemovals(table, { namespace: id })
     const declared = (['job', 'declaration', 'seenForms'] as const).flatMap((kind) =>
       buildRemovals(table.list(kind, keyPrefix(id))),

@@ -137,7 +137,9 @@ async function auditedIds(ids: string[], fields: Partial<AuditRecord>): Promise<
     1,
     ids.map((id) => ({ id, atMs: 1, status: 0, requestId: '', ...texts, ...fields })),
   )
-  const service = new AuditService({ audits: (query) => log.list(query) })
+  const service = new AuditService({ audits: (query) => log.list(query) }, () =>
+    assert.fail('no operation'),
+  )
   const codec = apiCodec('ListAuditEventsRequest')
   const pages = await pagesOf('ListAuditEventsResponse', (paging) =>
     service.list(codec.decode(codec.encode(paging)), { timeoutMs: 1_000 }),

@@ -310,9 +310,9 @@ function explainState(
     )
   }
   if (life.buffer.length > 0) {
-    findings.push(
-      buildExplanation('WAITING', `${life.buffer.length} occurrences wait for runs to end`, 0),
-    )
+    const { length } = life.buffer
+    const waiting = length === 1 ? '1 occurrence waits' : `${length} occurrences wait`
+    findings.push(buildExplanation('WAITING', `${waiting} for runs to end`, 0))
   }
   if (life.runningCount > 0) {
     const runs = life.runningCount === 1 ? '1 run is' : `${life.runningCount} runs are`

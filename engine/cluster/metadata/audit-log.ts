@@ -36,6 +36,8 @@ export interface AuditRecord {
   readonly change: string
   /** The fields that an update changed. It is absent before feature level 9. */
   readonly fields?: readonly AuditedField[]
+  /** The id of the operation that the call has started. It is absent before feature level 17. */
+  readonly operation?: string
 }
 
 /** A changed field. Its values are JSON, or empty if the field is unset. */

@@ -32,7 +32,13 @@ export function allowsAt(level: number, feature: ShardFeature): boolean {
 }
 
 /** A command, a resource kind, or a record of the metadata group that older nodes would misread. */
-export type Known = MetadataCommand['type'] | ResourceKind | 'newNodeId' | 'catalogRows'
+export type Known =
+  | MetadataCommand['type']
+  | ResourceKind
+  | 'newNodeId'
+  | 'catalogRows'
+  | 'backupEvents'
+  | 'auditedOperations'
 
 /** A name in the table that is not `Known` would never be looked up, so the compiler refuses it. */
 type Misspelt = Record<Exclude<keyof typeof metadataSince, Known>, never>

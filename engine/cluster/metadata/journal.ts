@@ -1,7 +1,9 @@
 // Defines `Note`, the metadata group's command that records cluster events, audit records and node
-// health. Also derives the events for pausing or resuming a queue or the cluster.
+// health. Also derives the events for pausing or resuming a queue or the cluster, and for the end of
+// a backup.
 
 import { decodeClusterPause } from '#engine/catalog/cluster-pause'
+import { decodeOperation, hasEnded } from '#engine/catalog/operation-record'
 import type { ChangeResources, ResourceRecord } from '#engine/catalog/resource-table'
 import type { ClusterEventType, LoggedEvent } from '#engine/shard/event-log'
 import { idOf } from '#machine'
@@ -60,6 +62,31 @@ export function derivePauseEvents(
     events.push(createMetadataEvent(type, atMs, { key, message: pause?.reason ?? '' }))
   }
   return events
+}
+
+/**
+ * Returns the events of the backups that a change ends. `before` has its operations' previous
+ * records.
+ */
+export function deriveBackupEvents(
+  { changes, atMs }: ChangeResources,
+  before: ReadonlyMap<string, ResourceRecord | undefined>,
+): LoggedEvent[] {
+  return changes.flatMap(({ kind, key, value }): LoggedEvent[] => {
+    const was = before.get(key)
+    if (kind !== 'operation' || value === undefined || was === undefined) return []
+    const { operation, request } = decodeOperation(value)
+    if (request.kind !== 'OPERATION_KIND_BACKUP') return []
+    if (hasEnded(decodeOperation(was.value).operation)) return []
+    const { backupId, location, verifies } = request.details
+    const backup = `${verifies ? 'verification of ' : ''}${String(backupId)} at ${String(location)}`
+    if (operation.state === 'OPERATION_STATE_FAILED') {
+      const message = `${backup}: ${operation.error?.message}`
+      return [createMetadataEvent('BACKUP_FAILED', atMs, { message })]
+    }
+    if (operation.state !== 'OPERATION_STATE_SUCCEEDED' || verifies) return []
+    return [createMetadataEvent('BACKUP_COMPLETED', atMs, { message: backup })]
+  })
 }
 
 function createClusterPauseEvent(value: Uint8Array, atMs: number): LoggedEvent {

@@ -169,7 +169,10 @@ test('AUDIT-1: the audit log is listed by pages, through restarts, as long as it
   const codec = apiCodec('ListAuditEventsRequest')
   const list = async (request: object): Promise<readonly string[]> => {
     const { machine, client } = stand
-    const service = new AuditService(new MetadataReader(() => ({ machine, client }), clock))
+    const service = new AuditService(
+      new MetadataReader(() => ({ machine, client }), clock),
+      () => machine.resources,
+    )
     const found: string[] = []
     let pageToken = ''
     do {

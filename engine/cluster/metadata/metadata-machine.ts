@@ -21,7 +21,13 @@ import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '
 import { keys, stagedChunks, type StateBatch, stateLimits, type StateStore } from '#storage'
 import { AuditLog, type AuditTotals } from './audit-log.ts'
 import { type CatalogHead, CatalogRows } from './catalog-rows.ts'
-import { allHealthy, type NodeHealth, type Note, derivePauseEvents } from './journal.ts'
+import {
+  allHealthy,
+  type NodeHealth,
+  type Note,
+  deriveBackupEvents,
+  derivePauseEvents,
+} from './journal.ts'
 import { applyTopology, type TopologyCommand } from './topology-commands.ts'
 import { type AdmissionOutcome, emptyTopology, metadataGroupId, type Topology } from './topology.ts'
 import { versionInForce } from './version-in-force.ts'
@@ -190,14 +196,24 @@ export class MetadataMachine implements StateMachine {
   }
 
   private changeResources(set: ChangeResources, index: number): ResourceOutcome {
-    const queues = set.changes.filter(({ kind }) => kind === 'queue')
-    const before = new Map(queues.map(({ key }) => [key, this.resources.get('queue', key)]))
+    const readAll = (wanted: 'queue' | 'operation') => {
+      const changes = set.changes.filter(({ kind }) => kind === wanted)
+      return new Map(changes.map(({ key }) => [key, this.resources.get(wanted, key)]))
+    }
+    const [queues, operations] = [readAll('queue'), readAll('operation')]
     const outcome = this.resources.apply(set)
     if (outcome.ok && !outcome.repeated) {
-      const events = derivePauseEvents(set, before)
+      const events = derivePauseEvents(set, queues)
+      const ofBackups = deriveBackupEvents(set, operations)
+      if (ofBackups.length > 0 && this.hasLevel(metadataSince.backupEvents))
+        events.push(...ofBackups)
       if (events.length > 0) this.events.append(index, events)
     }
     return outcome
+  }
+
+  private hasLevel(level: number): boolean {
+    return versionInForce(this.current.state, this.resources).level >= level
   }
 
   get wantsFlush(): boolean {

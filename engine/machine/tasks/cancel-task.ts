@@ -58,6 +58,10 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
   }
   const refused = checkWritePreconditions(task, command)
   if (refused !== undefined) return refused
+  const isSpared = command.sparesStarted === true && task.lease !== undefined
+  if (isSpared && isRuleActive(state, 'bulkCancelsSpareStarted')) {
+    return { ok: false, code: 'VERSION_MISMATCH', version: task.version }
+  }
   task = storeIfBuffered(state, task)
   const { requestHash: hash, reason = '', operation } = command
   return withInFlightAttempt(

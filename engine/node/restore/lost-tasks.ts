@@ -142,7 +142,9 @@ export class LostTasks {
         const isCertain =
           command.expectedVersion === 0 && ('force' in command ? command.force : true)
         const task = this.#tracked.get(command.key)
-        if (task !== undefined && isCertain) task.isCancelled = true
+        const mayBeSpared =
+          command.type === 'CancelTask' && command.sparesStarted && task?.isGranted
+        if (task !== undefined && isCertain && !mayBeSpared) task.isCancelled = true
         return
       }
       default:

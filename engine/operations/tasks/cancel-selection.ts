@@ -16,3 +16,9 @@ export function namesDeadLetters({ details }: Request): boolean {
 export function isCancellable({ state, endedAtMs }: TaskRecord, request: Request): boolean {
   return endedAtMs === 0 || (state === 'FAILED' && namesDeadLetters(request))
 }
+
+/** Returns whether the filter leaves out the tasks that have an attempt under way. */
+export function excludesStarted({ details }: Request): boolean {
+  const { states } = details['filter'] as TaskFilter
+  return states !== undefined && !states.includes('CLAIMED') && !states.includes('RUNNING')
+}

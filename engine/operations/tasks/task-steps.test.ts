@@ -8,6 +8,8 @@ import type { NodeId } from '#base/brand'
 import type { OperationKind, OperationRequest } from '#engine/catalog/operation-record'
 import { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { TaskFilter } from '#engine/shard/query/task-filter'
+import { latestLevel } from '#machine'
 import { apiLimits } from '#proto'
 import type { OperationSteps, PageResult } from '#engine/api/operations/operation-page'
 import { ScheduleFixture } from '#engine/api/testing/schedule-fixture'
@@ -19,6 +21,7 @@ interface Bulk {
   between: () => Promise<void>
   /** If set, the next write succeeds but its answer is lost. */
   losesAnswer: boolean
+  filter: TaskFilter
   /** Runs one page. */
   page(kind: OperationKind, cursor: string, options?: object): Promise<PageResult>
   /** Runs all pages and sums their counts. */
@@ -50,7 +53,7 @@ async function start(t: TestContext): Promise<Bulk> {
   const steps: OperationSteps = taskSteps({ router, clock, shardCount: () => 1 })
   const page: Bulk['page'] = (kind, cursor, options = {}) => {
     const bounds = { dryRun: false, maxAffected: 0, maxPerSecond: 0 }
-    const details = { filter: {}, ...labels }
+    const details = { filter: bulk.filter, ...labels }
     const request: OperationRequest = { kind, namespace: 'default', details, ...bounds }
     const step = steps[kind]
     assert.ok(step)
@@ -67,7 +70,7 @@ async function start(t: TestContext): Promise<Bulk> {
     }
     return [succeeded, unchanged]
   }
-  const bulk: Bulk = { fixture, between: nothing, losesAnswer: false, page, all }
+  const bulk: Bulk = { fixture, between: nothing, losesAnswer: false, filter: {}, page, all }
   return bulk
 }
 
@@ -153,6 +156,23 @@ test('labels are set though an attempt began after the page was read', async (t)
     assert.equal(task.labels['mark'], 'm1', taskId)
   }
   assert.deepEqual(await bulk.all(kind), [0, 5])
+})
+
+test('a task that starts after the page was read is cancelled only if the filter allows', async (t) => {
+  const waiting: TaskFilter = { states: ['PENDING', 'READY', 'RETRYING'] }
+  for (const [filter, losesAnswer, counts, state] of [
+    [waiting, false, [4, 1], 'RUNNING'],
+    [waiting, true, [4, 1], 'RUNNING'],
+    [{}, false, [5, 0], 'CANCELLED'],
+  ] as const) {
+    const bulk = await start(t)
+    await create(bulk)
+    await bulk.fixture.apply({ type: 'RaiseLevel', level: latestLevel })
+    Object.assign(bulk, { filter, losesAnswer })
+    bulk.between = () => bulk.fixture.run('a')
+    assert.deepEqual(await bulk.all('OPERATION_KIND_CANCEL_TASKS'), counts)
+    assert.equal(stateOf(bulk, 'a'), state)
+  }
 })
 
 test('a cancellation also means a task that was tried before', async (t) => {

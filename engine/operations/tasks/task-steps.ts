@@ -41,7 +41,7 @@ import {
   waitersFirst,
   waitersLast,
 } from '#engine/api/tasks/groups/family-order'
-import { isCancellable, namesDeadLetters } from './cancel-selection.ts'
+import { excludesStarted, isCancellable, namesDeadLetters } from './cancel-selection.ts'
 import { withBufferedRuns } from './buffered-run-pages.ts'
 import {
   applyScreen,
@@ -361,7 +361,8 @@ function dropRefused(
 export const cancelCommand: CommandFor<TaskRecord> = (task, request) => {
   if (!isCancellable(task, request)) return undefined
   const build = namesDeadLetters(request) ? buildNamedCancelCommand : buildCancelCommand
-  return build(task.key, unconditional, reasonOf(request))
+  const command = build(task.key, unconditional, reasonOf(request))
+  return excludesStarted(request) ? { ...command, sparesStarted: true } : command
 }
 
 /** Only tasks that have ended are deleted; the others must be cancelled first. */

@@ -59,7 +59,7 @@ test('fields that a newer build added at the end are ignored', async () => {
       // A field that was added in a later version is stored as the placeholder 0 when it is absent.
       const least: Partial<Record<Command['type'], number>> = {
         CreateTask: 10,
-        CancelTask: 7,
+        CancelTask: 8,
         GrantLeases: 7,
         UpdateTask: 6,
         RetryTask: 9,

@@ -128,6 +128,7 @@ const declared: Declarations = {
     reason: optional(text, { since: 0, none: 0 }),
     operation,
     endsDeadLetter: optional(flag, { since: 17, isDroppable: true, none: 0 }),
+    sparesStarted: optional(flag, { since: 17, isDroppable: true, none: 0 }),
   },
   OpenSession: { code: 5, since: 0, sessionId: number, nodeId: number, ttlMs: number },
   RenewSession: { code: 6, since: 0, sessionId: number },

@@ -66,6 +66,8 @@ export const eventTypes = [
   'CLUSTER_PAUSED',
   'CLUSTER_RESUMED',
   'FORECAST_LATE',
+  'BACKUP_COMPLETED',
+  'BACKUP_FAILED',
 ] as const
 const states = namesByCode(taskStates, 'event')
 

@@ -232,6 +232,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     reason: maybe(text),
     operation: maybe(text),
     endsDeadLetter: maybe(yes),
+    sparesStarted: maybe(yes),
   }),
   SettleTask: complete({
     type: typed('SettleTask'),

@@ -37,6 +37,8 @@ const chipByEventType: Readonly<Record<EventType, string>> = {
   EVENT_TYPE_CLOCK_SKEW: '',
   EVENT_TYPE_CLUSTER_PAUSED: '',
   EVENT_TYPE_CLUSTER_RESUMED: '',
+  EVENT_TYPE_BACKUP_COMPLETED: '',
+  EVENT_TYPE_BACKUP_FAILED: '',
   EVENT_TYPE_UNSPECIFIED: '',
 }
 
