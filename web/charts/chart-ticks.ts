@@ -17,6 +17,18 @@ export function durationTicks(minMs: number, maxMs: number): number[] {
   return all.slice(Math.min(first, all.length - 3), Math.max(last, first + 2) + 1)
 }
 
+/** Live charts show at least this much, because a cluster that has just started has few points. */
+const shownSecondsMin = 600
+
+/**
+ * Returns the ends of the time axis, in Unix seconds. A chart of steps shows exactly those, because
+ * an empty stretch before them would say that nothing happened then.
+ */
+export function findTimeAxis(times: readonly number[], stepSeconds = 0): [number, number] {
+  const [first = 0, last = first] = [times[0], times.at(-1)]
+  return [stepSeconds > 0 ? first : Math.min(first, last - shownSecondsMin), last + stepSeconds]
+}
+
 export interface TimeTick {
   readonly atMs: number
   /** The time of day, or the weekday for a tick at midnight. */

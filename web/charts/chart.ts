@@ -3,7 +3,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import Plot from 'uplot'
-import { durationTicks, timeTicks } from './chart-ticks.ts'
+import { durationTicks, findTimeAxis, timeTicks } from './chart-ticks.ts'
 import { formatSpan } from '../text/format.ts'
 import { useAppearance } from '../browser/preferences.ts'
 import { clockTime, formatDay } from '../text/zone.ts'
@@ -38,8 +38,9 @@ type LatestProps = { readonly current: ChartProps }
 type Colour = (name: string) => string
 
 const heightPx = 200
-const shownSecondsMin = 600
 const labelSpacePx = 64
+/** A finger that moves less than this has tapped. */
+const swipeMinPx = 12
 /** uPlot's const enum does not exist at run time. */
 const logarithmic = 3 as unknown as Plot.Scale.Distr
 
@@ -106,7 +107,6 @@ function buildPlotOptions(newest: LatestProps, element: HTMLElement): Plot.Optio
     return getComputedStyle(element).color
   }
   const hatching = colour('line-strong')
-  const half = stepSeconds / 2
   const durationRange: Plot.Range.Function = (_, min, max) => {
     const ticks = durationTicks(min ?? 1, max ?? 1)
     return [ticks[0] ?? 1, ticks.at(-1) ?? 1]
@@ -118,8 +118,7 @@ function buildPlotOptions(newest: LatestProps, element: HTMLElement): Plot.Optio
     padding: [10, 16, 0, 0],
     cursor: { y: false, points: { size: 6 }, drag: { x: onRange !== undefined, setScale: false } },
     scales: {
-      // Show a minimum period, because a cluster that has just started has only a few points.
-      x: { range: (_, min, max) => [Math.min(min - half, max - shownSecondsMin), max + half] },
+      x: { range: () => findTimeAxis(newest.current.times, stepSeconds) },
       y:
         unit === 'duration'
           ? { distr: logarithmic, range: durationRange }
@@ -128,6 +127,7 @@ function buildPlotOptions(newest: LatestProps, element: HTMLElement): Plot.Optio
     axes: buildAxes(newest.current, colour),
     series: buildSeries(newest, colour),
     hooks: {
+      ready: onRange === undefined ? [] : [selectByTouch],
       drawClear: [(plot) => drawHatching(plot, newest.current, hatching)],
       setSelect: [(plot) => reportSelectedRange(plot, newest.current)],
     },
@@ -216,6 +216,27 @@ function drawHatching(
   canvas.lineWidth = devicePixelRatio
   canvas.stroke()
   canvas.restore()
+}
+
+/** Lets a finger select a period, which uPlot offers only to a mouse. Swiping up still scrolls. */
+function selectByTouch(plot: Plot): void {
+  const { over } = plot
+  let startPx = 0
+  const positionOf = ({ clientX }: PointerEvent): number =>
+    Math.max(0, Math.min(over.clientWidth, clientX - over.getBoundingClientRect().left))
+  const select = (endPx: number, isFinal: boolean): void => {
+    const distance = Math.abs(endPx - startPx)
+    const width = distance < swipeMinPx ? 0 : distance
+    const area = { left: Math.min(startPx, endPx), top: 0, width, height: over.clientHeight }
+    plot.setSelect(area, isFinal)
+  }
+  const listen = (type: `pointer${'down' | 'move' | 'up' | 'cancel'}`, act: (px: number) => void) =>
+    over.addEventListener(type, (event) => event.pointerType === 'touch' && act(positionOf(event)))
+  over.style.touchAction = 'pan-y pinch-zoom'
+  listen('pointerdown', (px) => (startPx = px))
+  listen('pointermove', (px) => select(px, false))
+  listen('pointerup', (px) => select(px, true))
+  listen('pointercancel', () => select(startPx, false))
 }
 
 function reportSelectedRange(plot: Plot, { onRange }: ChartProps): void {

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { durationTicks, timeTicks } from './chart-ticks.ts'
+import { durationTicks, findTimeAxis, timeTicks } from './chart-ticks.ts'
 import {
   comparedQueue,
   computeHeat,
@@ -96,4 +96,10 @@ test('the calendar is shaded from its quietest hour', () => {
     [840, 900, 1_080].map((count) => computeHeat(count, 840, 1_080)),
     [0, 0.5, 1],
   )
+})
+
+test('a chart of steps shows no time for which it has no data', () => {
+  assert.deepEqual(findTimeAxis([6_000, 6_060, 6_120], 60), [6_000, 6_180])
+  assert.deepEqual(findTimeAxis([6_000], 60), [6_000, 6_060])
+  assert.deepEqual(findTimeAxis([6_000, 6_010]), [5_410, 6_010])
 })

@@ -1,5 +1,5 @@
 // The API calls behind the global search. Schedules are found by any part of their id, and tasks
-// and queues by a prefix of their id.
+// and queues by a prefix of their id. Jobs are found by any part of their name.
 
 import { get, path } from '../api/api.ts'
 import { formatEnum } from '../text/format.ts'
@@ -18,13 +18,29 @@ export interface Result {
 export const namespacesMax = 20
 const pageSize = '5'
 
+export interface Found {
+  readonly results: readonly Result[]
+  /** Whether more items match than were fetched. */
+  readonly isCut: boolean
+}
+
+/** The API cannot filter jobs, and counts tasks for each, so fetch them once and filter them here. */
+export async function listJobs(namespace: string, signal: AbortSignal): Promise<Result[]> {
+  const at = path`/v1/namespaces/${namespace}/jobs`
+  const { jobs = [] } = await get<'ListJobsResponse'>(at, { pageSize: '1000' }, signal)
+  return jobs.map(({ jobId: id = '', application = '' }) => {
+    const to = { namespace, page: 'jobs', id, query: { application } }
+    return { name: id, kind: `job of ${application}`, to }
+  })
+}
+
 export async function searchNamespace(
   namespace: string,
   text: string,
   signal: AbortSignal,
-): Promise<Result[]> {
+): Promise<Found> {
   const at = path`/v1/namespaces/${namespace}`
-  const [{ schedules = [] }, { queues = [] }, { tasks = [] }, exact] = await Promise.all([
+  const [ofSchedules, ofQueues, ofTasks, exact] = await Promise.all([
     get<'ListSchedulesResponse'>(
       `${at}/schedules`,
       { pageSize, 'filter.scheduleIdContains': text },
@@ -39,11 +55,20 @@ export async function searchNamespace(
       () => [],
     ),
   ])
+  const [{ schedules = [] }, { queues = [] }, { tasks = [] }] = [ofSchedules, ofQueues, ofTasks]
   const result = (kind: string, id = '', state = ''): Result => {
     return { name: id, kind, state, to: { namespace, page: `${kind}s`, id } }
   }
   const allTasks = [...exact, ...tasks.filter(({ taskId }) => taskId !== exact[0]?.taskId)]
-  return [
+  const linkToAll = (page: string, name: string): Result[] => [
+    { name, kind: `list in ${namespace}`, to: { namespace, page, query: { id: text } } },
+  ]
+  // A search that has stopped early can have a next page although nothing more matches.
+  const isFull = (items: readonly unknown[], next?: string): boolean =>
+    next !== undefined && items.length >= Number(pageSize)
+  const hasMoreTasks = isFull(tasks, ofTasks.nextPageToken)
+  const hasMoreSchedules = isFull(schedules, ofSchedules.nextPageToken)
+  const results = [
     ...schedules.map((one) =>
       result('schedule', one.scheduleId, formatEnum(one.state, 'SCHEDULE_STATE')),
     ),
@@ -52,5 +77,11 @@ export async function searchNamespace(
       ...result('task', one.taskId, formatEnum(one.state, 'TASK_STATE')),
       name: formatTaskTitle(one),
     })),
+    ...(hasMoreSchedules ? linkToAll('schedules', `All schedules with "${text}"`) : []),
+    ...(hasMoreTasks ? linkToAll('tasks', `All tasks that begin with "${text}"`) : []),
   ]
+  return {
+    results,
+    isCut: hasMoreTasks || hasMoreSchedules || isFull(queues, ofQueues.nextPageToken),
+  }
 }

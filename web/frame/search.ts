@@ -1,17 +1,25 @@
-// The global search dialog (Ctrl-K). It finds saved views, pages and namespaces by name, and tasks,
-// schedules and queues by id.
+// The global search dialog (Ctrl-K). It finds saved views, pages, namespaces and jobs by name, and
+// tasks, schedules and queues by id.
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Dialog, icon, pill } from '../controls/controls.ts'
-import { useDebounced, useEvent } from '../api/live.ts'
+import { useDebounced, useEvent, useLive } from '../api/live.ts'
 import { useNamespaces } from '../api/namespaces.ts'
 import { go } from '../browser/route.ts'
 import type { PageProps } from '../api/session.ts'
 import { plural } from '../text/wording.ts'
 import { listedPages } from './pages.ts'
 import { savedViews } from './saved-views.ts'
-import { searchNamespace, namespacesMax, type Result } from './search-results.ts'
+import {
+  type Found,
+  listJobs,
+  searchNamespace,
+  namespacesMax,
+  type Result,
+} from './search-results.ts'
+
+const searching = 'Searching …'
 
 export function Search(props: PageProps): ComponentChildren {
   const [isOpen, setOpen] = useState(false)
@@ -39,6 +47,8 @@ function SearchDialog(props: PageProps & { readonly close: () => void }): Compon
   const { route, close } = props
   const [text, setText] = useState('')
   const [marked, setMarked] = useState(0)
+  /** Whether Enter was pressed before there was a result to open. */
+  const [isEarly, setEarly] = useState(false)
   const { results, status } = useResults(props, text.trim())
   const at = Math.min(marked, results.length - 1)
   const open = (result: Result | undefined): void => {
@@ -50,9 +60,16 @@ function SearchDialog(props: PageProps & { readonly close: () => void }): Compon
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
     if (step === undefined && event.key !== 'Enter') return
     event.preventDefault()
-    if (step === undefined) open(results[at])
-    else setMarked((at + step + results.length) % Math.max(1, results.length))
+    if (step !== undefined) setMarked((at + step + results.length) % Math.max(1, results.length))
+    else if (status === searching && at < 0) setEarly(true)
+    else open(results[at])
   }
+  // Wait for every namespace, because the exact match may be in the last answer.
+  useEffect(() => {
+    if (!isEarly || status === searching) return
+    setEarly(false)
+    open(results[0])
+  }, [isEarly, status])
   useEffect(
     () => document.getElementById(`result-${at}`)?.scrollIntoView({ block: 'nearest' }),
     [at],
@@ -78,12 +95,13 @@ function SearchDialog(props: PageProps & { readonly close: () => void }): Compon
     'aria-controls': 'results',
     'aria-expanded': results.length > 0,
     'aria-activedescendant': results.length > 0 ? `result-${at}` : undefined,
-    placeholder: 'The id of a task, schedule or queue, or a page',
+    placeholder: 'A task, schedule, queue, job or page',
     autoComplete: 'off',
     spellcheck: false,
     onInput: ({ currentTarget }) => {
       setText(currentTarget.value)
       setMarked(0)
+      setEarly(false)
     },
     onKeyDown,
   })
@@ -111,11 +129,11 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
   /**
    * The results, keyed by namespace and search text. A search that failed is stored as an Error.
    */
-  const [found, setFound] = useState<Readonly<Record<string, readonly Result[] | Error>>>({})
+  const [found, setFound] = useState<Readonly<Record<string, Found | Error>>>({})
   useEffect(() => {
     const stop = new AbortController()
     for (const namespace of wanted === '' ? [] : searched) {
-      const keep = (answer: readonly Result[] | Error): void => {
+      const keep = (answer: Found | Error): void => {
         if (!stop.signal.aborted)
           setFound((before) => ({ ...before, [`${namespace} ${wanted}`]: answer }))
       }
@@ -123,6 +141,10 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
     }
     return () => stop.abort()
   }, [wanted, searched.join()])
+  const needsJobs = text !== '' && session.mayCall('JobService/ListJobs', route.namespace)
+  const jobs = useLive(`job names ${route.namespace} ${needsJobs}`, 60_000, async (signal) =>
+    needsJobs ? await listJobs(route.namespace, signal) : [],
+  )
   const has = (name: string): boolean => name.toLowerCase().includes(text.toLowerCase())
   const isExact = ({ name, to }: Result): boolean =>
     name === text || (text !== '' && to.id === text)
@@ -137,9 +159,10 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
     ...all
       .filter((name) => text !== '' && has(name))
       .map((name) => ({ name, kind: 'namespace', to: { namespace: name, page: 'overview' } })),
-    ...answers.flatMap((answer) => (answer instanceof Error ? [] : (answer ?? []))),
+    ...(jobs.value ?? []).filter(({ name }) => has(name)),
+    ...answers.flatMap((answer) => (answer instanceof Error ? [] : (answer?.results ?? []))),
   ].sort((a, b) => Number(isExact(b)) - Number(isExact(a)))
-  const failure = answers.find((answer) => answer instanceof Error)
+  const failure = answers.find((answer) => answer instanceof Error) ?? jobs.error
   const where =
     all.length > searched.length
       ? `the first ${searched.length} namespaces`
@@ -147,10 +170,8 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
   if (text === '') return { results, status: '↑ ↓ to choose, Enter to open' }
   if (failure !== undefined)
     return { results, status: `Not all could be searched: ${failure.message}` }
-  return {
-    results,
-    status: answers.includes(undefined)
-      ? 'Searching …'
-      : `${plural(results.length, 'result')} in ${where}`,
-  }
+  if (answers.includes(undefined) || jobs.value === undefined) return { results, status: searching }
+  const isCut = answers.some((answer) => !(answer instanceof Error) && answer?.isCut)
+  if (isCut) return { results, status: `More match in ${where} than are shown` }
+  return { results, status: `${plural(results.length, 'result')} in ${where}` }
 }

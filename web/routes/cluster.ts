@@ -3,7 +3,6 @@
 import { onDemand } from './on-demand.ts'
 import type { PageEntry } from './page-entry.ts'
 import { Cluster } from '../pages/cluster/cluster.ts'
-import { Events } from '../pages/events/events.ts'
 import { Overview } from '../pages/overview/overview.ts'
 
 export const pages: readonly PageEntry[] = [
@@ -23,7 +22,14 @@ export const pages: readonly PageEntry[] = [
     order: 5,
     list: onDemand(async () => (await import('../pages/history/history.ts')).HistoryPage),
   },
-  { page: 'events', title: 'Events', icon: 'events', group: 'monitor', order: 60, list: Events },
+  {
+    page: 'events',
+    title: 'Events',
+    icon: 'events',
+    group: 'monitor',
+    order: 60,
+    list: onDemand(async () => (await import('../pages/events/events.ts')).Events),
+  },
   {
     page: 'cluster',
     title: 'Cluster',

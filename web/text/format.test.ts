@@ -23,8 +23,12 @@ test('spans have at most two units and are never longer than they are', () => {
 
 test('payloads come back as they were written, whatever they are', () => {
   assert.equal(format.payload(format.toBase64('{"name":"Zoë"}')), '{\n  "name": "Zoë"\n}')
-  const longId = '{"id":9007199254740993}'
-  assert.equal(format.payload(format.toBase64(longId)), longId)
+  for (const number of ['9007199254740993', '10.50', '1e400', '-0']) {
+    assert.equal(format.payload(format.toBase64(`{"n":${number}}`)), `{\n  "n": ${number}\n}`)
+  }
+  const nested = { a: [1, {}, [], { 'b:"': '{, }\\' }], c: null }
+  const spaced = JSON.stringify(nested, null, '\t')
+  assert.equal(format.payload(format.toBase64(spaced)), JSON.stringify(nested, null, 2))
   assert.equal(format.payload(format.toBase64('no json')), 'no json')
   assert.equal(format.payload(btoa('\u00ff\u00fe\u0000')), '3 B of binary data')
   assert.equal(format.payload(undefined), '')
@@ -76,4 +80,8 @@ test('steps that were counted further take the place of what was known of them',
 test('a payload of 256 KiB is encoded whole', () => {
   const text = 'é'.repeat(128 * 1024)
   assert.equal(format.toBase64(text), Buffer.from(text).toString('base64'))
+})
+
+test('a small rate is not shown as 0', () => {
+  assert.deepEqual([0.0003, 0, 1_250.5].map(format.formatRate), ['0.0003', '0', '1,250.5'])
 })

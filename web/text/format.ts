@@ -47,6 +47,12 @@ export function count(value: string | number | undefined): string {
   return Number(value ?? 0).toLocaleString('en')
 }
 
+/** Formats a limit or a rate. Unlike `count`, it never rounds a small one such as 0.0003 to 0. */
+export function formatRate(value: string | number | undefined): string {
+  const number = Number(value ?? 0)
+  return number < 1 ? number.toLocaleString('en', { maximumSignificantDigits: 3 }) : count(number)
+}
+
 /** Formats a number compactly, such as `1.3M`. */
 export function shortCount(value: string | number | undefined): string {
   const number = Number(value ?? 0)
@@ -81,14 +87,28 @@ export function payload(base64: string | undefined): string {
   } catch {
     return `${bytes(raw.length)} of binary data`
   }
-  // Do not reformat JSON that contains a very long number, such as a 64-bit id, because parsing
-  // would round it.
-  if (/[\d.]{16}/.test(text.replace(/"(?:[^"\\]|\\.)*"/g, ''))) return text
   try {
-    return JSON.stringify(JSON.parse(text), null, 2)
+    JSON.parse(text)
   } catch {
     return text
   }
+  return indentJson(text)
+}
+
+/**
+ * Indents valid JSON token by token. Parsing and printing it would show what the receiver does not
+ * get: 10.5 for 10.50, null for 1e400, and another number for a 64-bit id.
+ */
+function indentJson(json: string): string {
+  let depth = 0
+  const newLine = (change: number): string => `\n${'  '.repeat((depth += change))}`
+  return json.replaceAll(/"(?:[^"\\]|\\.)*"|\[\s*\]|\{\s*\}|[[\]{},:]|\s+/g, (token) => {
+    if (token.startsWith('"')) return JSON.stringify(JSON.parse(token))
+    if (token === '{' || token === '[') return token + newLine(1)
+    if (token === '}' || token === ']') return newLine(-1) + token
+    if (token === ',') return token + newLine(0)
+    return token === ':' ? ': ' : token.replaceAll(/\s/g, '')
+  })
 }
 
 export function toBase64(text: string): string {
@@ -119,7 +139,7 @@ export function specText(spec: Message<'ScheduleSpec'> | undefined): string {
     ...cron,
     ...intervals.map(({ every }) => `every ${formatSpan(durationMs(every))}`),
     ...rrules,
-    ...(times.length === 0 ? [] : [`${times.length} times`]),
+    ...(times.length === 0 ? [] : [times.length === 1 ? 'once' : `${times.length} times`]),
   ]
   const zone = timeZone === '' || cron.length + rrules.length === 0 ? '' : ` (${timeZone})`
   return parts.join(', ') + zone

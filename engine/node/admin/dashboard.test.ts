@@ -48,6 +48,7 @@ test('the scripts that load on demand exist, and have names that change with the
     'alerts-HASH.js',
     'calendar-file-HASH.js',
     'edit-schedule-HASH.js',
+    'events-HASH.js',
     'forecast-HASH.js',
     'history-HASH.js',
     'input-check-HASH.js',

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { startReceiver } from '#test-cluster/rig/receiver/receiver'
+import { reportSteps } from './report-steps.ts'
 import {
   checkPage,
   type DashboardFixture,
@@ -27,6 +28,7 @@ test('the frame, the overview, events and alerts', async (t) => {
     'events are filtered by kind and by task': events,
     'an alert that cannot be delivered is a problem': alerts,
     'a page says that its namespace or task does not exist': missing,
+    ...reportSteps,
   })
 })
 
@@ -154,7 +156,7 @@ async function remedies(shown: DashboardFixture): Promise<void> {
   assert.equal((await client.waitTask('held')).state, 'COMPLETED')
   await allFine(page).waitFor()
   // The other namespace has two completed tasks, which are not counted here.
-  await page.getByRole('link', { name: /success rate 100 % 1 of 1 tasks/i }).waitFor()
+  await page.getByRole('link', { name: /success rate 100 % 1 of 1 task /i }).waitFor()
 }
 
 async function audit(shown: DashboardFixture): Promise<void> {

@@ -47,6 +47,11 @@ async function list(shown: DashboardFixture): Promise<void> {
     .click()
   // The two errors differ only in their file names, so they share a card.
   await page.getByRole('link', { name: '2 failed' }).waitFor()
+
+  await page.keyboard.press('Control+k')
+  await page.getByRole('combobox', { name: 'Search' }).fill('nail')
+  await page.getByRole('option', { name: /^thumbnail.*job of photos/ }).click()
+  await page.getByRole('heading', { name: /^thumbnail/, level: 1 }).waitFor()
   await page.goto('/#/default/jobs/export-album')
   await page.getByText('No worker takes this job from the queue default').waitFor()
   await page.getByRole('link', { name: /^Waiting\s*3/ }).click()

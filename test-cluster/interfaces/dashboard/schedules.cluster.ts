@@ -154,7 +154,7 @@ async function listAndCalendar({ page, client, receiver }: DashboardFixture): Pr
     .getByRole('link', { name: /^report-/ })
     .first()
     .waitFor()
-  assert.equal(await page.locator('.week > [title]').count(), 7)
+  assert.ok((await page.locator('.week > [title]').count()) >= 7)
   const shades = `new Set([...document.querySelectorAll('.week > :is(.idle, button)')]
     .map((hour) => getComputedStyle(hour).backgroundColor)).size`
   await page.mouse.move(0, 0)

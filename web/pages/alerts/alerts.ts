@@ -54,14 +54,19 @@ export function Alerts(props: PageProps): ComponentChildren {
   const alerts = rules.flatMap(({ ruleId, alerts = [] }) =>
     alerts.map((one) => ({ ...one, ruleId })),
   )
+  // The API keeps a resolved alert until its last message has been delivered.
+  const { open = [], resolved } = Object.groupBy(alerts, ({ endTime }) =>
+    endTime ? 'resolved' : 'open',
+  )
   return page(
     { title: 'Alerts', lead: 'Rules watch this namespace and tell people through channels.' },
     seesChannels && h('a', { class: 'button', href: settings }, 'Edit rules and channels'),
     errorAlert(error),
     card(
       'Open alerts',
-      rules.length === 0 ? renderNoRulesHint(namespace) : alertTable(alerts, route),
+      rules.length === 0 ? renderNoRulesHint(namespace) : alertTable(open, route),
     ),
+    resolved && card('Resolved alerts', alertTable(resolved, route)),
     sideBySide(
       card('Rules', ruleTable(rules)),
       channels && card('Channels', channelTable(channels, props)),

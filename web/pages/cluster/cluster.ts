@@ -5,6 +5,7 @@ import { useContext } from 'preact/hooks'
 import { apiEvents, get, invoke, path, post } from '#web/api/api'
 import { ActivityCharts } from './activity.ts'
 import { renderCauses } from './causes.ts'
+import { ClusterEvents } from '../events/cluster-events.ts'
 import { pauseCluster } from './pause.ts'
 import { shardLegend, shardMap } from './shard-map.ts'
 import type { Status } from './status.ts'
@@ -12,7 +13,6 @@ import {
   Action,
   card,
   errorAlert,
-  loaded,
   page,
   pendingPage,
   pill,
@@ -30,7 +30,7 @@ import { capitalized, plural } from '#web/text/wording'
 type Node = Message<'Node'>
 type Reload = () => Promise<void>
 
-export function Cluster({ session }: PageProps): ComponentChildren {
+export function Cluster({ route, session }: PageProps): ComponentChildren {
   // Poll the status separately from other data, because it is available even when all shards are
   // down.
   const {
@@ -61,7 +61,7 @@ export function Cluster({ session }: PageProps): ComponentChildren {
     card('Nodes', nodeTable(status, changed)),
     card({ title: 'Shards', note: shardLegend }, shardMap([directory, ...shards], nodes, changed)),
     h(ActivityCharts, {}),
-    h(ClusterEvents, {}),
+    h(ClusterEvents, { route }),
   )
 }
 
@@ -167,29 +167,4 @@ function renderDrainButton({ nodeId, state }: Node, after: Reload): ComponentChi
   const act = invoke(`${at}:undrain`, `Node ${id} may lead again.`)
   const command = schedctl('node undrain', [id])
   return h(Action, { label: 'Undrain', name: `Undrain node ${id}`, command, act, after })
-}
-
-/**
- * The event types to list. LEADER_CHANGED is omitted, because one dead node causes such an event
- * for every shard that it led.
- */
-const types = ['NODE_UP', 'NODE_DOWN', 'CLOCK_SKEW', 'CLUSTER_PAUSED', 'CLUSTER_RESUMED'].map(
-  (type) => `EVENT_TYPE_${type}`,
-)
-
-function ClusterEvents(): ComponentChildren {
-  const live = useLive('cluster events', 15_000, async (signal) => {
-    const query = { pageSize: '8', types }
-    return (await get<'ListEventsResponse'>('/v1/namespaces/-/events', query, signal)).events ?? []
-  })
-  const list = (events: readonly Message<'Event'>[]): ComponentChildren =>
-    table(events, { keyOf: (row) => row.eventId, none: 'None so far.' }, [
-      {
-        title: 'Event',
-        isLong: true,
-        cell: ({ type, message }) => message ?? formatEnum(type, 'EVENT_TYPE'),
-      },
-      { title: 'When', isNumber: true, cell: ({ time }) => relativeTime(time) },
-    ])
-  return card('Recent events', loaded(live, list))
 }

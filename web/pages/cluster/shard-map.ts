@@ -6,6 +6,7 @@ import { Action } from '#web/controls/controls'
 import { count, describeTransfer, durationMs, formatSpan } from '#web/text/format'
 import type { Message } from '#web/messages'
 import { schedctl } from '#web/text/schedctl'
+import { plural } from '#web/text/wording'
 
 type Node = Message<'Node'>
 type Shard = Message<'Shard'>
@@ -51,7 +52,7 @@ export function shardMap(
 function formatShardTooltip(shard: Shard): string {
   const { liveTaskCount, readyCount, leaseCount, term, commitIndex, clockLag } = shard
   return [
-    `${count(liveTaskCount)} tasks, ${count(readyCount)} ready, ${count(leaseCount)} in flight`,
+    `${plural(liveTaskCount, 'task')}, ${count(readyCount)} ready, ${count(leaseCount)} in flight`,
     `term ${term ?? 0}, ${count(commitIndex)} entries committed`,
     `its clock is ${formatSpan(durationMs(clockLag))} behind`,
   ].join('\n')

@@ -15,10 +15,12 @@ import {
   tabs,
   toolbar,
 } from '#web/controls/controls'
+import { describeAuditOutcome } from './audit-outcome.ts'
+import { ClusterEvents, clusterEventsPath, clusterEventTypes } from './cluster-events.ts'
 import { eventChips, typesOfChips } from './event-chips.ts'
 import { formatEnum } from '#web/text/format'
 import type { Message } from '#web/messages'
-import { firstPage, pagedCard, searchField, usePages } from '#web/controls/paged'
+import { firstPage, type Paged, pagedCard, searchField, usePages } from '#web/controls/paged'
 import { RangePicker, readRange } from '#web/controls/range'
 import { go, linkTo, type Route } from '#web/browser/route'
 import type { PageProps } from '#web/api/session'
@@ -28,16 +30,22 @@ type Event = Message<'Event'>
 type AuditEvent = Message<'AuditEvent'>
 
 export function Events({ route, session }: PageProps): ComponentChildren {
-  const isAudit = route.query['view'] === 'audit'
-  const views = tabs('Views', [
-    { label: 'Recent events', href: linkTo(route, {}), isCurrent: !isAudit },
-    { label: 'Audit log', href: linkTo(route, { query: { view: 'audit' } }), isCurrent: isAudit },
-  ])
+  const { view = '' } = route.query
+  const tab = (label: string, name: string) => {
+    return { label, href: linkTo(route, { query: { view: name } }), isCurrent: name === view }
+  }
+  const mayAudit = session.mayCall('EventService/ListAuditEvents', route.namespace)
+  const views = [
+    tab('Recent events', ''),
+    ...(session.may('VIEWER') ? [tab('Whole cluster', 'cluster')] : []),
+    ...(mayAudit ? [tab('Audit log', 'audit')] : []),
+  ]
+  const content = { audit: AuditLog, cluster: AllClusterEvents }[view] ?? RecentEvents
   return page(
     { title: 'Events', lead: 'What happened lately, and who changed what.' },
     null,
-    session.mayCall('EventService/ListAuditEvents', route.namespace) && views,
-    h(isAudit ? AuditLog : RecentEvents, { route, session }),
+    views.length > 1 && tabs('Views', views),
+    h(content, { route, session }),
   )
 }
 
@@ -48,7 +56,7 @@ function timeFilter(route: Route): Readonly<Record<string, string>> {
 
 // ---------------------------------------------------------------------------------------- events
 
-function RecentEvents({ route }: PageProps): ComponentChildren {
+function RecentEvents({ route, session }: PageProps): ComponentChildren {
   const { namespace, query } = route
   const chosen = (query['kinds'] ?? '').split(',').filter((kind) => eventChips.includes(kind))
   const filter = {
@@ -62,7 +70,7 @@ function RecentEvents({ route }: PageProps): ComponentChildren {
   const choose = (next: readonly string[]): void =>
     go(route, { query: { ...query, ...firstPage, kinds: next.join() } })
   const choices = eventChips.map((value) => ({ value, label: value }))
-  const none = empty('No matching events', 'Events are kept for about an hour.')
+  const isNarrowed = chosen.length > 0 || filter.taskId !== '' || filter.scheduleId !== ''
   return [
     toolbar(
       chips('Kinds of events', choices, chosen, choose),
@@ -70,24 +78,41 @@ function RecentEvents({ route }: PageProps): ComponentChildren {
       searchField(route, 'schedule', 'Schedule id'),
       h(RangePicker, { route }),
     ),
-    pagedCard(paged, (rows) =>
-      table(rows, { keyOf: (row) => row.eventId, none }, [
-        { title: 'About', isLong: true, cell: (event) => renderEventSubject(event, route) },
-        {
-          title: 'Event',
-          cell: ({ type }) => pill(formatEnum(type, 'EVENT_TYPE'), eventTypeToTone(String(type))),
-        },
-        { title: 'Time', cell: ({ time }) => absoluteTime(time) },
-        { title: 'Details', isLong: true, cell: renderEventDetail },
-      ]),
-    ),
+    session.may('VIEWER') && !isNarrowed && h(ClusterEvents, { route, filter: timeFilter(route) }),
+    renderEventList(paged, route),
   ]
+}
+
+function AllClusterEvents({ route }: PageProps): ComponentChildren {
+  const filter = { types: clusterEventTypes, ...timeFilter(route) }
+  const paged = usePages<'ListEventsResponse', Event>(
+    route,
+    clusterEventsPath,
+    filter,
+    ({ events }) => events,
+  )
+  return [toolbar(h(RangePicker, { route })), renderEventList(paged, route)]
+}
+
+function renderEventList(paged: Paged<Event>, route: Route): ComponentChildren {
+  const none = empty('No matching events', 'Events are kept for about an hour.')
+  return pagedCard(paged, (rows) =>
+    table(rows, { keyOf: (row) => row.eventId, none }, [
+      { title: 'About', isLong: true, cell: (event) => renderEventSubject(event, route) },
+      {
+        title: 'Event',
+        cell: ({ type }) => pill(formatEnum(type, 'EVENT_TYPE'), eventTypeToTone(String(type))),
+      },
+      { title: 'Time', cell: ({ time }) => absoluteTime(time) },
+      { title: 'Details', isLong: true, cell: renderEventDetail },
+    ]),
+  )
 }
 
 function eventTypeToTone(type: string): string {
   if (/FAILED|LOST|FULL|DISABLED|EXPIRED/.test(type)) return 'bad'
   if (/RETRYING|OVERDUE|PAUSED|LATE/.test(type)) return 'warn'
-  return type.endsWith('TASK_COMPLETED') ? 'good' : ''
+  return /(?:TASK|BACKUP)_COMPLETED/.test(type) ? 'good' : ''
 }
 
 function renderEventDetail({ type, message, attempt }: Event): ComponentChildren {
@@ -103,14 +128,17 @@ function renderEventSubject(
 ): ComponentChildren {
   if (taskId !== undefined) return resourceLink(route, 'tasks', taskId)
   if (scheduleId !== undefined) return resourceLink(route, 'schedules', scheduleId)
-  return queueId === undefined ? namespace : resourceLink(route, 'queues', queueId)
+  if (queueId !== undefined) return resourceLink(route, 'queues', queueId)
+  return namespace ?? 'the cluster'
 }
 
 // ------------------------------------------------------------------------------------- audit log
 
 function AuditLog({ route, session }: PageProps): ComponentChildren {
   const { namespace, query } = route
-  const isAll = query['scope'] === 'all'
+  // Pauses of the cluster and backups are in no namespace, so they would be hidden otherwise.
+  const seesAll = session.mayCall('EventService/ListAuditEvents')
+  const isAll = seesAll && query['scope'] !== 'namespace'
   const filter = {
     namespace: isAll ? '' : namespace,
     actor: query['actor'] ?? '',
@@ -125,8 +153,8 @@ function AuditLog({ route, session }: PageProps): ComponentChildren {
   )
   const scope = chips(
     'Scope',
-    [{ value: 'all', label: 'with the cluster and all namespaces' }],
-    isAll ? ['all'] : [],
+    [{ value: 'namespace', label: `only namespace ${namespace}` }],
+    isAll ? [] : ['namespace'],
     ([next = '']) => go(route, { query: { ...query, ...firstPage, scope: next } }),
   )
   const none = empty('No matching entries', 'Changes to single tasks are not audited.')
@@ -134,7 +162,7 @@ function AuditLog({ route, session }: PageProps): ComponentChildren {
     toolbar(
       searchField(route, 'resource', 'Resource: queues/'),
       searchField(route, 'actor', 'Actor: key/deploy'),
-      session.mayCall('EventService/ListAuditEvents') && scope,
+      seesAll && scope,
       h(RangePicker, { route }),
     ),
     pagedCard(paged, (rows) =>
@@ -155,11 +183,13 @@ function AuditLog({ route, session }: PageProps): ComponentChildren {
 const note = (text: ComponentChildren): ComponentChildren => h('div', { class: 'note' }, text)
 
 function renderAuditAction(entry: AuditEvent, showsNamespace: boolean): ComponentChildren {
-  const { method = '', resource, namespace, statusCode = 0 } = entry
+  const { method = '', resource, namespace, operation } = entry
+  const outcome = describeAuditOutcome(entry)
   return [
     `${capitalized(splitCamelCase(method.replace(/^.*\//, '')))} `,
-    statusCode !== 0 && pill('failed'),
+    outcome && pill(...outcome),
     note([showsNamespace && namespace && `${namespace}: `, resource]),
+    operation?.error && note(longText(operation.error.message)),
   ]
 }
 

@@ -57,6 +57,9 @@ interface ViewProps extends PageProps {
 const buildFilter = ({ query }: Route, bounds: Bounds): Filter =>
   withTimeRange(parseTaskFilter({ ...query, states: '' }), 'endTime', bounds)
 
+const isNarrowed = ({ query }: Route, range: Range): boolean =>
+  range.name !== 'all' || Object.keys(parseTaskFilter(query)).length > 0
+
 interface FrameView {
   /** Also true while the list loads, because a click on a button can be what reloads it. */
   readonly hasDead: boolean
@@ -132,8 +135,7 @@ function Groups(props: ViewProps): ComponentChildren {
     const own = { key: groupKey(group), group, range: range.name, down, after: reload }
     return h(GroupCard, { route, session, ...own })
   })
-  const isNarrowed = range.name !== 'all' || Object.keys(parseTaskFilter(route.query)).length > 0
-  const others = isNarrowed &&
+  const others = isNarrowed(route, range) &&
     !lowerBound &&
     deadCount > shownCount && [
       `${plural(deadCount - shownCount, 'other dead letter')} outside this time range or filter. `,
@@ -211,7 +213,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
   const mayChange = session.mayCall(retry.each.method, route.namespace)
   const options = {
     keyOf: idOf,
-    none: empty('No dead letters'),
+    none: renderNoDeadLetters(route, range),
     selection: mayChange ? selection : undefined,
   }
   const columns = [...buildColumns(route), ...(mayChange ? [retryColumn(props, reload)] : [])]
@@ -236,6 +238,12 @@ function DeadLetters(props: ViewProps): ComponentChildren {
       after: reload,
     }),
   )
+}
+
+function renderNoDeadLetters(route: Route, range: Range): ComponentChildren {
+  if (!isNarrowed(route, range)) return empty('No dead letters')
+  const href = linkTo(route, { query: { view: 'list', range: 'all' } })
+  return empty('No dead letters in this time range and filter', h('a', { href }, 'Show all'))
 }
 
 function buildColumns(route: Route): Column<Row>[] {

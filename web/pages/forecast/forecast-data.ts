@@ -2,7 +2,7 @@
 // that fall due in each step (minute) of a period.
 
 import { get, path, type Query } from '#web/api/api'
-import { count, durationMs, formatSpan } from '#web/text/format'
+import { durationMs, formatRate, formatSpan } from '#web/text/format'
 import type { Message } from '#web/messages'
 import { plural } from '#web/text/wording'
 import { clockTime, formatDay } from '#web/text/zone'
@@ -87,6 +87,6 @@ export function lateText(period: LatePeriod): string {
   const what = `${dayAndTime(startTime)}: ${plural(taskCount, 'task')} of ${scopeText(period)}`
   if (endTime === undefined) return `${what} will wait until it is resumed.`
   const limit = host ? `The connections to ${host} allow about` : causes[cause]
-  const why = limit ? `${limit} ${count(rate)} a second.` : 'It is paused.'
+  const why = limit ? `${limit} ${formatRate(rate)} a second.` : 'It is paused.'
   return `${what} will start up to ${formatSpan(durationMs(maxDelay))} late. ${why}`
 }

@@ -26,13 +26,14 @@ import {
   lateText,
   scopeText,
   type Source,
+  total,
 } from './forecast-data.ts'
 import { type Period, getForecastPeriod, computeZoomPeriod } from './forecast-shape.ts'
 import { Lanes } from './lanes.ts'
 import { sourceTable } from './source-table.ts'
 import { WhatIf } from './what-if.ts'
 import { WhatRuns } from './what-runs.ts'
-import { count } from '#web/text/format'
+import { formatRate } from '#web/text/format'
 import { useLive } from '#web/api/live'
 import type { Message } from '#web/messages'
 import { go, linkTo, type Route } from '#web/browser/route'
@@ -123,11 +124,10 @@ function Outlook(props: OutlookProps): ComponentChildren {
   }
   const create = h('a', { href: linkTo(route, { page: 'schedules' }) }, 'Go to the schedules')
   if (peak === undefined) {
-    const nothing = empty(
-      'Nothing is due',
-      'Tasks and schedule runs of this period appear here.',
-      create,
-    )
+    const hasBacklog = forecast.latePeriods !== undefined || total(forecast.waitingCounts) > 0
+    const nothing = hasBacklog
+      ? empty('Nothing more falls due', 'The tasks that are due already are still waiting.')
+      : empty('Nothing is due', 'Tasks and schedule runs of this period appear here.', create)
     return [renderLatenessBanner(props), h('div', { class: 'card' }, nothing), limitsCard(forecast)]
   }
   const zoom = wanted && computeZoomPeriod(whole, wanted.atMs, wanted.lengthMs)
@@ -253,7 +253,7 @@ function limitsCard({ limits = [], notes = [] }: Forecast): ComponentChildren {
 }
 
 function rateText({ rate, basis, measureTime, host }: Message<'ForecastLimit'>): ComponentChildren {
-  const perSecond = `${count(rate)} a second`
+  const perSecond = `${formatRate(rate)} a second`
   if (host) return `about ${perSecond}, by the connections to ${host}`
   if (basis === 'FORECAST_BASIS_RATE_LIMIT') return `${perSecond}, by its rate limit`
   if (basis === 'FORECAST_BASIS_CONCURRENCY_LIMIT')

@@ -37,6 +37,8 @@ type Total = Message<'HistoryTotal'>
 
 const periods = { '1h': 'Hour', '24h': 'Day', '7d': 'Week' } as const
 const everyMs = 15_000
+const chartHint =
+  'Drag or swipe across a chart to zoom in. The runs that a pause skips are counted when it ends.'
 
 export function HistoryPage({ route }: PageProps): ComponentChildren {
   const { namespace } = route
@@ -63,6 +65,7 @@ export function HistoryPage({ route }: PageProps): ComponentChildren {
     loaded(live, (history) => [
       gapNote(history),
       renderTotalTiles(route, history, range.name),
+      h('p', { class: 'note' }, chartHint),
       renderCharts(route, history),
       renderTotalTables(route, history),
     ]),

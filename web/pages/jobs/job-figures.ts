@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { pill } from '#web/controls/controls'
-import { durationMs, formatSpan, shortCount } from '#web/text/format'
+import { count, durationMs, formatSpan, shortCount } from '#web/text/format'
 import type { Message } from '#web/messages'
 import { linkTo, type Route } from '#web/browser/route'
 import { plural } from '#web/text/wording'
@@ -43,6 +43,12 @@ export function formatFailureRate({ stats }: Job): string {
   if (!stats?.recentCount) return '–'
   const percent = 100 * (stats.failureRate ?? 0)
   return percent > 0 && percent < 1 ? '<1%' : `${Math.floor(percent + 1e-9)}%`
+}
+
+/** Explains a rate of 0% beside dead letters, which are counted whatever their age. */
+export function explainFailureRate({ stats }: Job): string | undefined {
+  const isOdd = stats?.failedCount && stats.recentCount && !stats.failureRate
+  return isOdd ? `of the last ${count(stats.recentCount)}; not of older failures` : undefined
 }
 
 export function formatDuration({ stats }: Job): string {

@@ -26,6 +26,7 @@ import { durationMs, formatSpan, payload, toBase64 } from '#web/text/format'
 import { JobCharts } from './job-charts.ts'
 import {
   formatDuration,
+  explainFailureRate,
   formatFailureRate,
   formatJobCount,
   type Job,
@@ -116,7 +117,7 @@ function renderFigures(route: Route, job: Job): ComponentChildren {
   const declared = id ? linkTo(route, { page: 'schedules', id }) : ''
   return tiles(
     ...counts,
-    tile('', 'Failure rate', formatFailureRate(job), '', sample),
+    tile('', 'Failure rate', formatFailureRate(job), '', explainFailureRate(job) ?? sample),
     tile('', 'Mean duration', formatDuration(job), '', sample),
     (id || nextRunTime) && tile(declared, 'Next run', relativeTime(nextRunTime)),
   )

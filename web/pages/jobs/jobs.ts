@@ -14,6 +14,7 @@ import {
 import { breakable } from '#web/elements/inline'
 import {
   formatDuration,
+  explainFailureRate,
   formatFailureRate,
   formatJobCount,
   type Job,
@@ -70,11 +71,15 @@ function buildColumns(route: Route, isShared: (job: Job) => boolean): Column<Job
     }
     return { title: one.name, isNumber: true, cell }
   })
+  const rate = (job: Job): ComponentChildren => {
+    const reason = explainFailureRate(job)
+    return [formatFailureRate(job), reason && h('div', { class: 'note' }, reason)]
+  }
   return [
     { title: 'Job', isLong: true, cell: name },
     { title: 'Workers', cell: renderWorkers },
     ...counts,
-    { title: 'Failure rate', isNumber: true, cell: formatFailureRate },
+    { title: 'Failure rate', isNumber: true, cell: rate },
     { title: 'Duration', isNumber: true, cell: formatDuration },
     { title: 'Next run', cell: ({ nextRunTime }) => relativeTime(nextRunTime) },
   ]

@@ -22,7 +22,9 @@ const titles: Readonly<Record<string, string>> = {
   backup: 'Back up the cluster',
 }
 
-export function operationTitle({ kind }: Operation): string {
+export function operationTitle({ kind, detail = '' }: Operation): string {
+  // The API has one kind for both, and only the description tells them apart.
+  if (kind === 'OPERATION_KIND_BACKUP' && detail.startsWith('verifies ')) return 'Verify a backup'
   const name = formatEnum(kind, 'OPERATION_KIND')
   return titles[name] ?? sentence(name).slice(0, -1)
 }

@@ -7,6 +7,7 @@ import { count, durationMs, shortCount, formatSpan } from '#web/text/format'
 import { useEvent, useLive } from '#web/api/live'
 import type { Message } from '#web/messages'
 import { linkTo, type Route } from '#web/browser/route'
+import { plural } from '#web/text/wording'
 import { countSnoozed } from '../tasks/parts/state-chips.ts'
 import { describeSnoozed } from '../tasks/parts/words.ts'
 
@@ -88,7 +89,7 @@ function successTile(
   if (all === 0)
     return tile(href, 'success rate', '–', '', history && 'no task ended in the last hour')
   const lost = expired === 0 ? '' : `; ${count(expired)} expired`
-  const note = `${count(good)} of ${count(all)} tasks in the last hour${lost}`
+  const note = `${count(good)} of ${plural(all, 'task')} in the last hour${lost}`
   // The rate is rounded down, so that 100 % means that nothing failed.
   return tile(href, 'success rate', `${Math.floor((1_000 * good) / all) / 10} %`, '', note)
 }

@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { pill } from '#web/controls/controls'
-import { count, durationMs, formatSpan, formatEnum } from '#web/text/format'
+import { durationMs, formatRate, formatSpan, formatEnum } from '#web/text/format'
 import { InPlace } from '#web/resources/edit'
 import { makeEditable } from '#web/resources/kind'
 import { codecs, type Setting, toFormValues } from '#web/resources/setting'
@@ -14,7 +14,8 @@ export function renderQueueState({ state }: Queue): ComponentChildren {
   return pill(name, name === 'running' ? 'good' : 'warn')
 }
 
-export const rate = (value = 0): string => value.toLocaleString('en', { maximumFractionDigits: 1 })
+export const rate = (value = 0): string =>
+  value > 0 && value < 0.1 ? '<0.1' : value.toLocaleString('en', { maximumFractionDigits: 1 })
 
 export const formatDelay = (value: string | undefined): string =>
   value === undefined ? '–' : formatSpan(durationMs(value))
@@ -22,7 +23,7 @@ export const formatDelay = (value: string | undefined): string =>
 /** Renders one of a queue's limits, followed by `unit`. An admin can edit it in place. */
 export function renderLimit(queue: Queue, setting: Setting, session: Session, unit = '') {
   const value = toFormValues([setting], queue)[setting.name] ?? ''
-  const shown = setting.codec === codecs.duration ? value : count(value)
+  const shown = setting.codec === codecs.duration ? value : formatRate(value)
   const text = value === '' ? (setting.hint ?? '') : shown + unit
   if (!session.mayCall(queueKind.changedBy, queue.namespace)) return text
   return h(InPlace<Queue>, { of: makeEditable(queueKind, queue), setting, text })

@@ -109,12 +109,21 @@ function renderSummary(receivers: readonly Receiver[]): ComponentChildren {
     const waiting = waitingCount === undefined ? '' : ` (${plural(waitingCount, 'task')} ready)`
     return problem === undefined ? [] : [`${target} ${problem}${waiting}`]
   })
-  if (problems.length === 0) return callout('good', 'All receivers answer.')
+  if (problems.length === 0) return renderCalmSummary(receivers)
   const more = problems.length > namedMax ? `; and ${problems.length - namedMax} more` : ''
   return callout(
     stateDisplays[stateOf(receivers[0] ?? {})]?.[1] ?? '',
     `${problems.slice(0, namedMax).join('; ')}${more}.`,
   )
+}
+
+/** The counts live in the leaders' memory, so they cannot vouch for the time before a restart. */
+function renderCalmSummary(receivers: readonly Receiver[]): ComponentChildren {
+  const sum = (field: 'attemptCount' | 'failureCount'): number =>
+    receivers.reduce((total, receiver) => total + Number(receiver[field] ?? 0), 0)
+  const failed = sum('failureCount')
+  const text = `${count(failed)} of ${plural(sum('attemptCount'), 'attempt')} failed.`
+  return callout(failed === 0 ? 'good' : '', `${text} A restart or failover begins the count anew.`)
 }
 
 function buildColumns(context: Context): Column<Receiver>[] {

@@ -16,6 +16,11 @@ export function runDurationMs({ startTime, lastStartTime, endTime }: Task): numb
   return Math.max(0, Date.parse(endTime) - Date.parse(start))
 }
 
+/** The runs of a deleted schedule stay, and the API lists them for a new one with the same id. */
+export function isOfPredecessor(run: Task, { createTime = '' }: Schedule): boolean {
+  return Date.parse(run.createTime ?? '') < Date.parse(createTime)
+}
+
 const isRecovered = ({ state, redriveCount }: Task): boolean =>
   state === 'TASK_STATE_COMPLETED' && redriveCount !== undefined
 

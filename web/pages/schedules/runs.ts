@@ -9,7 +9,7 @@ import { useLive } from '#web/api/live'
 import type { Schedule, Task } from '#web/messages'
 import { linkTo, type Route } from '#web/browser/route'
 import { waitText } from '../tasks/parts/family.ts'
-import { runDurationMs } from './run-figures.ts'
+import { isOfPredecessor, runDurationMs } from './run-figures.ts'
 import { schedulePath } from './schedule-actions.ts'
 import { timeText } from './next-times.ts'
 
@@ -49,7 +49,10 @@ export function RunDots({ schedule }: { readonly schedule: Schedule }): Componen
     const isNew = !schedule.lastTaskId && (schedule.stats?.skipped ?? []).length === 0
     const query = { pageSize: String(dotCount) }
     const { tasks = [] } = isNew ? {} : await get<'ListOccurrencesResponse'>(at, query, signal)
-    last.current = { news, runs: tasks.toReversed() }
+    last.current = {
+      news,
+      runs: tasks.filter((run) => !isOfPredecessor(run, schedule)).toReversed(),
+    }
   })
   const { runs } = last.current
   const unused = Array.from({ length: dotCount - (runs?.length ?? 0) }, () =>

@@ -35,6 +35,7 @@ import {
   runNow,
   schedulePath,
 } from './schedule-actions.ts'
+import { isOfPredecessor } from './run-figures.ts'
 import { ScheduleSummary } from './schedule-summary.ts'
 import { settings, scheduleToFormValues } from './schedule-values.ts'
 import { explain, explanations, nextTimes, timeText } from './next-times.ts'
@@ -61,7 +62,7 @@ export function SchedulePage({ route, session }: PageProps): ComponentChildren {
   })
   if (value === undefined) return pendingPage(error)
   const { schedule, newest, meaning } = value
-  const runs = newest.tasks ?? []
+  const runs = (newest.tasks ?? []).filter((run) => !isOfPredecessor(run, schedule))
   const subject = { schedule, after: reload }
   const close = (): void => setForm(undefined)
   const mayChange = session.mayCall('ScheduleService/UpdateSchedule', namespace)
@@ -127,12 +128,19 @@ function Runs(props: {
   return card(
     { title: 'Runs', actions: chips('States', stateChips, states, onChange) },
     loaded(isNewest ? { value: newest, error: undefined } : chosen, (listed) => {
-      const { tasks: runs = [], nextPageToken, incompleteBeforeTime } = listed
+      const { tasks = [], nextPageToken, incompleteBeforeTime } = listed
+      const { runs = [], earlier } = Object.groupBy(tasks, (run) =>
+        isOfPredecessor(run, schedule) ? 'earlier' : 'runs',
+      )
       const isNew = states.length === 0 && !schedule.lastTaskId
       const none = isNew ? 'No runs yet.' : `No ${states.length === 0 ? 'known' : 'matching'} runs.`
       return [
         durationBars(runs),
         runTable(runs, route, none),
+        earlier && [
+          h('p', { class: 'note' }, 'These runs belong to a deleted schedule with the same id.'),
+          runTable(earlier, route, ''),
+        ],
         nextPageToken &&
           shownMax < runsShown.most &&
           h('div', { class: 'pager' }, h('button', { type: 'button', onClick }, 'Show older runs')),

@@ -29,7 +29,7 @@ const conditionSettings = conditions.map(([name, label]) => ({ name, label, ...c
 function buildRuleOptions(changed: readonly Setting[], values: Values): CommandOptions {
   const isListed = conditions.some(([name]) => changed.some((one) => one.name === name))
   const on = conditions.filter(([name]) => values[name])
-  const names = on.map(([, label]) => label.toLowerCase().replace(' ', '-'))
+  const names = on.map(([name]) => name.replaceAll(/[A-Z]/g, '-$&').toLowerCase())
   return { ...buildSettingOptions(changed, values), on: isListed && names.join(',') }
 }
 

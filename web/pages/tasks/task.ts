@@ -113,7 +113,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
       [
         steps && h(Chain, { route, session, steps, offersRetry, reload }),
         showsChildren && h(Children, { key: at, route, session, task }),
-        jobSteps && card('Steps', stepTimeline(route, task, jobSteps)),
+        jobSteps?.[0] && card('Steps', stepTimeline(route, task, jobSteps)),
         card('Timeline', timeline(task, attempts, mayChange, log)),
         !hasStarted && card('Request', renderRequest(task, mayChange)),
       ],
