@@ -61,7 +61,7 @@ async function createAndPause(all: Setting): Promise<void> {
   await button(page, 'Resume queue reports').click()
   await openForm(page, 'Pause queue reports', { Reason: 'new template', Ends: '1h' })
   await submit(page, 'Paused queue reports.')
-  await page.getByText(/No task starts.*new template.*until in \d+ min/).waitFor()
+  await page.getByText(/No task starts.*new template.*ends in \d+ min/).waitFor()
   const task = { queue: 'reports', webhook: receiver.url, delayMs: 0 }
   await client.batchCreateTasks(
     Array.from({ length: 30 }, (_, i) => ({ ...task, concurrencyKey: `customer-${i % 3}` })),
