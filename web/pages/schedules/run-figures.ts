@@ -21,6 +21,21 @@ export function isOfPredecessor(run: Task, { createTime = '' }: Schedule): boole
   return Date.parse(run.createTime ?? '') < Date.parse(createTime)
 }
 
+/**
+ * Returns how many more runs a schedule would have with the typed maximum, or undefined if none is
+ * typed. The API tells how many runs count towards a maximum only if one is stored, so this is an
+ * upper bound for a schedule that gets its first.
+ */
+export function countRunsLeft(
+  typed: string | undefined,
+  before: Schedule = {},
+): number | undefined {
+  const max = Number(typed)
+  if (!Number.isSafeInteger(max) || max < 1) return undefined
+  const used = Number(before.maxRuns ?? 0) - Number(before.remainingRuns ?? 0)
+  return Math.max(0, max - used)
+}
+
 const isRecovered = ({ state, redriveCount }: Task): boolean =>
   state === 'TASK_STATE_COMPLETED' && redriveCount !== undefined
 

@@ -6,6 +6,7 @@ import test from 'node:test'
 import * as fc from '#fast-check'
 import type { Schedule } from '#web/messages'
 import { durationText } from '#web/resources/setting'
+import { countRunsLeft } from './run-figures.ts'
 import {
   buildScheduleChange,
   buildSpec,
@@ -177,4 +178,11 @@ test('a timing that stays is in sight while the form is edited, and in its comma
   assert.equal(listEditFields(before).find(({ name }) => name === 'spec.rrules')?.section, '')
   const [mask, , options] = edit(before, { times: '@hourly' })
   assert.deepEqual([mask, options], ['spec.cron', '--cron @hourly --rrule FREQ=DAILY'])
+})
+
+test('the preview ends at the typed maximum, less the runs that have been made', () => {
+  const stored = { maxRuns: '5', remainingRuns: '2' }
+  const left = ['', '-5', '2', '4', '5'].map((typed) => countRunsLeft(typed, stored))
+  assert.deepEqual(left, [undefined, undefined, 0, 1, 2])
+  assert.equal(countRunsLeft('3'), 3)
 })

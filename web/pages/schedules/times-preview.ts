@@ -18,6 +18,7 @@ import {
   timeText,
 } from './next-times.ts'
 import { schedulePath } from './schedule-actions.ts'
+import { countRunsLeft } from './run-figures.ts'
 import {
   buildScheduleChange,
   hasTimes,
@@ -76,9 +77,11 @@ export function TimesPreview(props: PreviewProps): ComponentChildren {
       : '',
   )
   const isEmpty = !hasTimes(values)
+  const runsLeft = countRunsLeft(useDebounced(props.values['maxRuns']), before)
   const isChanged =
     before &&
-    JSON.stringify(values) !== JSON.stringify(pickTimeValues(scheduleToFormValues(before)))
+    (runsLeft !== countRunsLeft(before.maxRuns, before) ||
+      JSON.stringify(values) !== JSON.stringify(pickTimeValues(scheduleToFormValues(before))))
   const key = JSON.stringify([
     'preview',
     namespace,
@@ -86,6 +89,7 @@ export function TimesPreview(props: PreviewProps): ComponentChildren {
     before?.scheduleId,
     before?.etag,
     values,
+    runsLeft,
   ])
   const { value } = useLive(key, pollIntervalMs, async () => {
     if (isEmpty) return {}
@@ -94,9 +98,12 @@ export function TimesPreview(props: PreviewProps): ComponentChildren {
         before && explain(namespace, { scheduleId: before.scheduleId }),
         isChanged === false
           ? undefined
-          : explain(namespace, { schedule: { scheduleId, spec: buildSpec(values) } }),
+          : explain(namespace, {
+              schedule: { scheduleId, spec: buildSpec(values), maxRuns: runsLeft },
+            }),
       ])
-      return { old, fresh }
+      // To the API, a maximum of 0 means that there is none.
+      return { old, fresh: fresh && runsLeft === 0 ? { ...fresh, nextTimes: [] } : fresh }
     } catch (error) {
       return { wrong: Object.values(assignErrorsToFields(error, scheduleFields)).join('\n') }
     }
