@@ -19,16 +19,9 @@ import { isRuleActive } from '../level.ts'
 import type { EndReason, TaskRecord } from '../records/records.ts'
 import { mayStillRun } from '../groups/ancestors.ts'
 import { countAnew } from '../groups/barriers.ts'
+import { cancelDescendants } from '../groups/begin-sweep.ts'
 import { unlinkChild } from '../groups/siblings.ts'
-import {
-  addExtra,
-  amendFamily,
-  changeTask,
-  markEnded,
-  ok,
-  setCancelMark,
-  type State,
-} from '../state.ts'
+import { addExtra, changeTask, markEnded, ok, setCancelMark, type State } from '../state.ts'
 import { hasEnded } from './task-rules.ts'
 import { buildCancelMark, clearCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
 import {
@@ -97,16 +90,6 @@ function cancelFailedWork(state: State, task: TaskRecord, command: CancelTask): 
     if (hadEnded) cancelDescendants(state, one)
   }
   return ok(task.version)
-}
-
-/**
- * Starts to cancel the descendants of a task that has already ended. The task keeps its final
- * state, but its descendants may be unfinished, for example after WAIT_TIMEOUT (GROUP-3).
- */
-function cancelDescendants(state: State, task: TaskRecord): void {
-  const { lastChild: next = '', sweep } = task.extra?.family ?? {}
-  if (next === '' || sweep !== undefined) return
-  amendFamily(state, task, { sweep: { next, dueMs: Math.max(state.clockMs, 1) } })
 }
 
 /**

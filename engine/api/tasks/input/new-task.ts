@@ -8,11 +8,7 @@ import type { WireTask } from '#engine/kernel/wire-types'
 import type { Command, DedupeConflict, Reservation } from '#machine'
 import { apiLimits, findTaskIdProblem } from '#proto'
 import { computeRequestHash, locate, type Located } from '#engine/api/request/shard-calls'
-import {
-  checkNamespace,
-  checkPayload,
-  type InputContext,
-} from '#engine/api/request/validate'
+import { checkNamespace, checkPayload, type InputContext } from '#engine/api/request/validate'
 import type { Warning } from '#engine/api/request/warnings'
 import { connectionsOf } from './message-input.ts'
 import { readJobForm } from './record-forms.ts'
