@@ -137,6 +137,8 @@ export const stepCases: Readonly<Record<string, (scene: StepCaseContext) => Prom
     await scene.admin.call('RetryTask', {
       namespace: scene.admin['namespace'],
       taskId: scene.unique,
+      // That step looks like a compensation.
+      force: true,
     })
     assert.match(await readEnd(scene), /^caught:a f@1 c@2\|d@1 e@\d$/)
   },
