@@ -242,7 +242,7 @@ test("a failed child expires once its parent's rerun has done its work, and only
 })
 
 for (const after of [['a'], []]) {
-  test(`a settled parent can start a removed child again, after [${after}]`, async (t) => {
+  test(`a settled parent can start a removed child again, after [${after.join()}]`, async (t) => {
     const { schedd, client, clock, charge, provider } = await startShop(t)
     t.mock.method(process, 'emitWarning', () => {})
     const a = charge.with('a', { name: 'a' })
@@ -322,7 +322,7 @@ test('CALLBACK-3: nor does the dead letter that such a handler has started', asy
   const { schedd, clock, charge, provider, redriveAll } = await startShop(t)
   let isDeclined = true
   const dun = job('dun', {
-    run(_: string) {
+    run(_customer: string) {
       if (isDeclined) throw new NonRetryableError('declined')
     },
     onFailure: (customer, _, { start }) => start(all([charge.with(`${customer}'s late fee`)])),
