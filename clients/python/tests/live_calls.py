@@ -243,7 +243,10 @@ class LiveTest(unittest.TestCase):
         schedules.update("u", cron="0 23 * * *", times=extra)
         with self.assertRaisesRegex(SchedulerError, "several kinds .* give times too"):
             schedules.update("u", cron="@daily")
-        schedules.update("u", cron="@daily", times=[datetime(2020, 1, 1, tzinfo=UTC)])
+        passed: Any = {"cron": "@daily", "times": [datetime(2020, 1, 1, tzinfo=UTC)]}
+        with self.assertRaisesRegex(SchedulerError, "passed"):
+            schedules.update("u", **passed)
+        schedules.apply("u", **passed, exclude_times=[date(2099, 3, 9)], task={"worker": "w"})
         changed = schedules.update("u", every=HOUR)
         spec = changed.spec
         self.assertEqual(spec and (len(spec.cron), len(spec.times)), (0, 1))
@@ -256,7 +259,8 @@ class LiveTest(unittest.TestCase):
         queues.create("u", rate_limit=RateLimit(5, max_concurrent_dispatches=3))
         limit = queues.update("u", rate_limit=RateLimit(9)).rate_limit or RateLimit()
         self.assertEqual((limit.max_dispatches_per_second, limit.max_concurrent_dispatches), (9, 3))
-        limit = queues.update("u", rate_limit=RateLimit(0, max_concurrent_dispatches=5)).rate_limit
+        unpaced = RateLimit(None, max_concurrent_dispatches=5)
+        limit = queues.update("u", rate_limit=unpaced).rate_limit
         self.assertEqual(limit, RateLimit(max_concurrent_dispatches=5))
         queues.delete("u")
 
