@@ -46,7 +46,9 @@ function fieldArbitrary(field: protobuf.Field, depth: number): Arbitrary<unknown
 function value(field: protobuf.Field, depth: number): Arbitrary<unknown> {
   const { resolvedType } = field
   if (resolvedType instanceof protobuf.Type) {
-    return depth >= depthMax ? fc.constant({}) : messageArbitrary(resolvedType, depth + 1)
+    // An empty `Any` names no type, and so is no valid value.
+    const isEmpty = depth >= depthMax && resolvedType.fullName !== '.google.protobuf.Any'
+    return isEmpty ? fc.constant({}) : messageArbitrary(resolvedType, depth + 1)
   }
   if (resolvedType instanceof protobuf.Enum) {
     return fc.constantFrom(...Object.keys(resolvedType.values))
