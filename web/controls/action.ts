@@ -84,7 +84,12 @@ export function Action(props: ActionProps): ComponentChildren {
     h('button', { type: 'button', onClick: close }, 'Go back'),
     h(
       'button',
-      { type: 'button', class: isDangerous || force ? 'main dangerous' : 'main', onClick: act },
+      {
+        type: 'button',
+        class: isDangerous || force ? 'main dangerous' : 'main',
+        // A refusal reopens the dialog at once, and the second half of a double click would force.
+        onClick: ({ detail }: MouseEvent) => detail > 1 || act(),
+      },
       force ? `${label} anyway` : name,
     ),
   )

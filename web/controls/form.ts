@@ -82,7 +82,7 @@ export function Form(props: FormProps): ComponentChildren {
     { title, close, isWide: preview !== undefined },
     h(
       'form',
-      { ref: element, onSubmit: submit },
+      { ref: element, onSubmit: submit, onKeyDown: ignoreHeldEnter },
       intro && h('div', { class: 'intro' }, intro),
       h(
         'div',
@@ -118,6 +118,12 @@ export function Form(props: FormProps): ComponentChildren {
       ),
     ),
   )
+}
+
+/** A held key would submit the form again, and so confirm a warning that nobody has read. */
+function ignoreHeldEnter(event: KeyboardEvent): void {
+  const isHeld = event.key === 'Enter' && event.repeat
+  if (isHeld && !(event.target instanceof HTMLTextAreaElement)) event.preventDefault()
 }
 
 /**

@@ -14,6 +14,8 @@ export const actionSteps = {
   'pausing the selected schedules leaves an earlier pause alone': pauseSelected,
   'a backfill is forced only after a refusal, and is not reported twice': backfill,
   'a run in a paused queue waits, and a deletion names what it drops': runAndDelete,
+  'a double click forces nothing': doubleClick,
+  'holding Enter confirms no warning': heldEnter,
 }
 
 /** Lets the changes to paths with this end reach the node, and withholds their responses. */
@@ -149,4 +151,33 @@ async function runAndDelete({ page, client, namespace, receiver }: SharedDashboa
   await submit(page, 'Schedule deleted.')
   await page.goBack()
   await page.getByRole('heading', { name: 'Not found' }).waitFor()
+}
+
+async function doubleClick({ page, client, namespace }: SharedDashboard): Promise<void> {
+  await client.queues.create({ queueId: 'full' })
+  const { taskId } = await client.createTask({ queue: 'full', worker: {}, delayMs: 3_600_000 })
+  await page.goto(`/#/${namespace}/queues/full`)
+  await page.getByText('More', { exact: true }).click()
+  await press(page, 'Delete queue full')
+  const dialog = page.getByRole('dialog')
+  await press(dialog, 'Delete queue full')
+  // The refusal comes so soon that the second half of a double click can land on its button.
+  await button(dialog, 'Delete anyway').hover()
+  await page.mouse.down({ clickCount: 2 })
+  await page.mouse.up({ clickCount: 2 })
+  await press(dialog, 'Go back')
+  assert.equal((await client.getTask(taskId)).state, 'PENDING')
+}
+
+async function heldEnter({ page, namespace, receiver }: SharedDashboard): Promise<void> {
+  await page.goto(`/#/${namespace}/schedules`)
+  const entries = { When: '0 9 31 * *', URL: receiver.url, Id: 'held' }
+  const form = await openForm(page, 'New schedule', entries)
+  await page.keyboard.down('Enter')
+  await awaitAlert(form, 'Press the button again')
+  await page.keyboard.down('Enter')
+  await page.keyboard.up('Enter')
+  // A second submission would have cleared the warning.
+  assert.equal(await form.getByText('Press the button again').count(), 1)
+  await submit(page, 'Schedule held created.')
 }
