@@ -368,8 +368,10 @@ export const eventKind: MessageKind = {
 
 /** A call that starts an operation has the code 0 even if that operation fails later. */
 function describeAuditedOperation(event: Json): string {
-  const state = text(object(event['operation'])['state']).replace('OPERATION_STATE_', '')
-  return `${text(event['operationId'])} ${state}`.trim()
+  const operation = object(event['operation'])
+  const state = text(operation['state']).replace('OPERATION_STATE_', '')
+  const mark = operation['dryRun'] === true ? ' (dry run)' : ''
+  return `${text(event['operationId'])} ${state}${mark}`.trim()
 }
 
 export const auditKind: MessageKind = {
