@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { parseDueTime, parseTimeField } from './time-field.ts'
+import { describeTime, parseDueTime, parseTimeField } from './time-field.ts'
 
 test("a date begins in the schedule's zone, and a time keeps its own offset", () => {
   const parse = (text: string) => parseTimeField(text, { name: 'a', label: 'A' }, 'Asia/Tokyo')
@@ -16,4 +16,9 @@ test("a delay counts from the server's clock", () => {
   assert.deepEqual(parseDueTime('now'), { delay: '0s' })
   assert.deepEqual(parseDueTime('in 1m30s'), { delay: '90s' })
   assert.throws(() => parseDueTime('tomorrow'), /When: "tomorrow" names no time of day/)
+})
+
+test('a typed distance is shown as it was typed', () => {
+  assert.match(describeTime('in 2h'), /, in 2 h\.$/)
+  assert.match(describeTime('2h ago'), /, 2 h ago\.$/)
 })

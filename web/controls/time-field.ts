@@ -30,8 +30,8 @@ export function describeTime(text: string, dateZone?: string): string {
   if (!moment.ok) return `In ${zoneName()}. Such as now, in 2h, tomorrow 09:00 or 3pm today Tokyo.`
   const time = toInstant(moment.value)
   // `fromNow` rounds down, and would turn "in 2h" into 1 h 59 min a millisecond later.
-  const distance = fromNow(time, Date.now() - 500)
-  return `${dateTime(time)} ${zoneName()}, ${distance}.`
+  const nowMs = 'delayMs' in moment.value ? Date.parse(time) - moment.value.delayMs : Date.now()
+  return `${dateTime(time)} ${zoneName()}, ${fromNow(time, nowMs)}.`
 }
 
 /** Spread this into a field that takes a time. */

@@ -18,7 +18,7 @@ export function describeFilter(namespace: string, options: CommandOptions): stri
   const terms = Object.entries(options).flatMap(([option, value]) => {
     if (!value || option === 'all') return []
     const name = names[option] ?? option.replace(/-|(?=[A-Z])/g, ' ').toLowerCase()
-    const text = String(value)
+    const text = option === 'state' ? String(value).replaceAll(',', ', ') : String(value)
     return `${name} ${/From$|Until$/.test(option) ? dateTime(text) : text}`
   })
   return `In namespace ${namespace}: ${terms.join('; ') || 'all, without any filter'}.`

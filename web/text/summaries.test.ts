@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { describeFilter } from './filter-words.ts'
 import { groupSubject, groupTitle, runnableCount, waitText } from '../pages/failures/group-words.ts'
 import type { Task } from '../messages.ts'
 import { progressText, describeOperationState } from '../pages/operations/operation-words.ts'
@@ -102,4 +103,11 @@ test("messages name no field of the API, and keep the user's own names", () => {
 test('a move shows its bytes and the time left', () => {
   const transfer = { doneBytes: '2048', totalBytes: '4096', timeLeft: '30s', installing: true }
   assert.match(progressText({ transfer }), /^0 done, 2.*B of about 4.*B installed, 30 ?s left$/)
+})
+
+test("a filter's states can wrap, and its other values stay as they were typed", () => {
+  assert.equal(
+    describeFilter('shop', { state: 'pending,ready', selector: 'a=b,c=d' }),
+    'In namespace shop: state pending, ready; labels a=b,c=d.',
+  )
 })

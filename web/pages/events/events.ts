@@ -188,7 +188,7 @@ function renderAuditAction(entry: AuditEvent, showsNamespace: boolean): Componen
   return [
     `${capitalized(splitCamelCase(method.replace(/^.*\//, '')))} `,
     outcome && pill(...outcome),
-    note([showsNamespace && namespace && `${namespace}: `, resource]),
+    note([showsNamespace && namespace, resource].filter(Boolean).join(': ')),
     operation?.error && note(longText(operation.error.message)),
   ]
 }
