@@ -86,7 +86,7 @@ export const eventTypes: readonly string[] = [
     'forecast_late',
   ])
   .concat(['leader_changed', 'node_up', 'node_down', 'clock_skew'])
-  .concat(['cluster_paused', 'cluster_resumed'])
+  .concat(['cluster_paused', 'cluster_resumed', 'backup_completed', 'backup_failed'])
 
 function parseEventTypes({ type = '' }: EventOptions): string[] {
   const names = type
