@@ -53,7 +53,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
   'stops without waiting for its handlers': {
     file: 'sdk/worker/worker.ts',
-    right: 'this.drain(options.deadlineMs ?? stopMsDefault,',
+    right: 'this.drain(deadlineMs ?? stopMsDefault,',
     wrong: 'this.drain(0,',
     foundBy: 'stop: a running handler',
     driver: 2,
