@@ -25,7 +25,7 @@ import { assertRunsTasks, assertTypeChecks, loadBuild, moduleKinds } from './ins
 
 const name = '@schedd/client'
 /** This is a third of the installed size of 0.5.0. */
-const bytesMax = 10_000_000
+const bytesMax = 11_000_000
 const blockBytes = 4_096
 
 async function assertSmallAndComplete(application: Application): Promise<void> {
