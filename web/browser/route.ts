@@ -52,7 +52,8 @@ export function go(from: Route, to: Partial<Route>): void {
 }
 
 export function useRoute(): Route {
-  const [route, setRoute] = useState(() => parseRoute(location.hash))
+  const [firstHash] = useState(location.hash)
+  const [route, setRoute] = useState(() => parseRoute(firstHash))
   const leftAt = useRef(new Map<number, number>())
   useEffect(() => {
     const positions = leftAt.current
@@ -60,7 +61,7 @@ export function useRoute(): Route {
     // rendered.
     history.scrollRestoration = 'manual'
     let here = entryNumber(positions.size)
-    let followed = location.hash
+    let followed = firstHash
     const follow = (): void => {
       if (location.hash === followed) return
       followed = location.hash
@@ -70,6 +71,8 @@ export function useRoute(): Route {
     }
     addEventListener('hashchange', follow)
     addEventListener('navigated', follow)
+    // The end of a sign-in may have restored the hash since the first render.
+    follow()
     return () => {
       removeEventListener('hashchange', follow)
       removeEventListener('navigated', follow)
