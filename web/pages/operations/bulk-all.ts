@@ -83,8 +83,8 @@ export function BulkButton(props: BulkProps): ComponentChildren {
 }
 
 async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise<Counted> {
-  if (kind === rerun || kind === cancel) return await countByDryRun(route, kind, props.filter)
-  const filter = await limitToExisting(route, kind, props.filter)
+  if (kind === rerun) return await countByDryRun(route, kind, props.filter)
+  const filter = kind === cancel ? props.filter : await limitToExisting(route, kind, props.filter)
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
   // Without the cut-off, the server can often count without a scan.
@@ -95,6 +95,10 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
   const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
   const notes =
     snoozed > 0 ? [`The filter matches ${plural(snoozed, 'snoozed or sleeping task')}.`] : []
+  if (kind === cancel) {
+    const tried = await countByDryRun(route, kind, props.filter)
+    return { ...tried, notes: [...notes, ...(tried.notes ?? [])] }
+  }
   const counted = { amount, isLowerBound: answer.lowerBound === true, filter, notes }
   return kind === retry && amount > 0
     ? { ...counted, ...(await checkHazards(route, filter)) }
