@@ -230,6 +230,7 @@ test('a dead letter that succeeded too late is marked, and a retry asks first', 
   await page.getByText('A retry repeats its work.').waitFor()
   assert.equal((await client.getTask('a')).state, 'FAILED')
   await page.getByRole('dialog').getByRole('button', { name: 'Retry a' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Retry anyway' }).click()
   await page.getByRole('cell').getByText('succeeded too late').waitFor({ state: 'detached' })
   assert.equal((await client.getTask('a')).redriveCount, 1)
 })
@@ -483,14 +484,15 @@ async function longList({ page, namespace }: SharedDashboard): Promise<void> {
   assert.ok(top >= 0 && top < (page.viewportSize()?.height ?? 0), `the row is at ${top} px`)
 }
 
-async function lateTask({ page, client, receiver, namespace }: SharedDashboard): Promise<void> {
+async function lateTask({ page, client, namespace }: SharedDashboard): Promise<void> {
   await page.goto(`/#/${namespace}/tasks?queue=default`)
   await page.getByText('Change all').click()
   await page.getByRole('button', { name: 'Run all matching', exact: true }).click()
   const run = page.getByRole('button', { name: 'Run 4,500 tasks' })
   await run.waitFor()
-  await client.createTask({ webhook: receiver.url, delayMs: 86_400_000 })
+  // A new task would be left alone, so let an old one enter the filter.
+  await client.updateTask('t-0', { queue: 'default' })
   await run.click()
   await page.getByText('4501 would be changed').waitFor()
-  assert.equal((await client.countTasks({ states: ['PENDING'] })).count, 5_001)
+  assert.equal((await client.countTasks({ states: ['PENDING'] })).count, 5_000)
 }
