@@ -73,7 +73,7 @@ async function everyKind({ page, client, receiver }: DashboardFixture): Promise<
     ...some(40, { queue: 'slow', webhook }),
     ...some(39, { worker: { handler: 'resize' }, startDeadlineMs: 1_000 }),
     // A queue's first worker has a minute to start.
-    ...some(2, { worker: { handler: 'sned' }, delayMs: undefined, scheduleTime: minuteAgo }),
+    ...some(2, { worker: { handler: 'sned' }, delayMs: undefined, at: minuteAgo }),
   ])
   await client.call('CreateTask', {
     task: {
