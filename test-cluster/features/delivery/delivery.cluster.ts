@@ -134,7 +134,8 @@ test('a target that answers 410 is disabled on all nodes until it is enabled', a
   }
   const [attempt] = await client.listAttempts('next-0')
   assert.equal(attempt?.error?.kind, 'TARGET_DISABLED')
-  assert.match(attempt?.error?.message ?? '', /^never sent: .*answer to task first.*EnableTarget/)
+  const remedy = /^never sent: .*answer to task first.*schedctl target enable/
+  assert.match(attempt?.error?.message ?? '', remedy)
   assert.equal(receiver.count, 2, 'nothing was sent there again')
   const types = ['EVENT_TYPE_TARGET_DISABLED' as const]
   const { events } = await client.call('ListEvents', { types })
