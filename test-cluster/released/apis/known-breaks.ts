@@ -14,6 +14,8 @@ const knownBreaks: Readonly<Record<Language, readonly RegExp[]>> = {
     // `Implementation` takes one member out of `Required<Job>`. That mapped type lacks the private
     // members of `Job`, so the comparison mistakes it for an object that programs build.
     /^Implementation\.(update|pause|resume)Schedule is new/,
+    // This conditional type has a new branch for `bigint`, and the comparison takes it for a new type.
+    /^AfterJson (has lost|may now be) /,
   ],
   python: [
     // This field follows the dozens that it inherits, so it moves whenever its base gains one. A
@@ -23,7 +25,8 @@ const knownBreaks: Readonly<Record<Language, readonly RegExp[]>> = {
     /\(max_(attempts|(concurrent_|catchup_)?runs|dispatches_per_second)\): Parameter default/,
     /\(max_concurrent_dispatches\): Parameter default/,
   ],
-  go: [],
+  // It has gained a list of task ids.
+  go: [/\.OperationNote: old is comparable/],
 }
 
 export function assertOnlyKnownBreaks(language: Language, breaks: readonly string[]): void {
