@@ -213,6 +213,7 @@ async function sendExamples(t: TestContext, { origin, checker, directory }: Node
       .replaceAll(/[\w.]*example\.com:7401/g, spare.peer)
       .replaceAll(/[\w.]*example\.com:7402/g, spare.admin)
       .replaceAll(/[\w.]*example\.com:\d+/g, spare.client)
+      .replaceAll('"api.example.com"', '"127.0.0.1"')
       .replaceAll('/mnt/backups/schedd', directory)
 
   const undescribed: string[] = []
