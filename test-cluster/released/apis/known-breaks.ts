@@ -14,8 +14,8 @@ const knownBreaks: Readonly<Record<Language, readonly RegExp[]>> = {
     // `Implementation` takes one member out of `Required<Job>`. That mapped type lacks the private
     // members of `Job`, so the comparison mistakes it for an object that programs build.
     /^Implementation\.(update|pause|resume)Schedule is new/,
-    // This conditional type has a new branch for `bigint`, and the comparison takes it for a new type.
-    /^AfterJson (has lost|may now be) /,
+    // This conditional type has a new branch for `bigint`, and branches are compared by position.
+    /^AfterJson (has lost|may now be|was) /,
   ],
   python: [
     // This field follows the dozens that it inherits, so it moves whenever its base gains one. A
