@@ -146,7 +146,7 @@ export class MessageBudget {
 /** The part of a gRPC call that tells when it is over. */
 interface GrpcCall {
   readonly cancelled: boolean
-  once(event: 'cancelled', act: () => void): unknown
+  once(eventName: 'cancelled', act: () => void): unknown
 }
 
 /** grpc-js reports every call as cancelled once its stream has closed, also after a success. */
