@@ -69,9 +69,10 @@ test('ids that the command can take, by what is written of them', async () => {
   assert.deepEqual(await ids('task cancel mail-1 ma'), ['mail-2'])
   const { filter, namespace } = omitDefaults(node.calls[0]?.request) as Record<string, unknown>
   assert.equal(namespace, 'shop')
+  const liveStates = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING']
   assert.deepEqual(filter, {
     taskIdPrefix: 'ma',
-    states: ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'].map((s) => `TASK_STATE_${s}`),
+    states: [...liveStates, 'FAILED'].map((state) => `TASK_STATE_${state}`),
   })
   node.answers = { ListQueues: { queues: [{ queueId: 'mail' }, { queueId: 'sms' }] } }
   assert.deepEqual(await ids('task list --queue=sms,'), ['--queue=sms,mail', '--queue=sms,sms'])

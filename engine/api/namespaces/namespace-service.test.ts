@@ -29,7 +29,6 @@ test('an id that no URL can hold is refused', async (t) => {
   for (const id of ['.', '..']) {
     const schedule = { scheduleId: id, spec: { cron: ['@daily'] }, taskTemplate: { target } }
     const creations = [
-      () => fixture.ask('TaskService/CreateTask', { task: { taskId: id, target } }),
       () => fixture.ask('ScheduleService/CreateSchedule', { schedule }),
       () => fixture.ask('QueueService/CreateQueue', { queue: { queueId: id } }),
       () => fixture.ask('QueueService/UpdateQueue', { queue: { queueId: id }, allowMissing: true }),

@@ -337,7 +337,7 @@ test('a namespace does not go while it holds secrets or credentials', async () =
   const removal = wire('DeleteNamespaceRequest', { namespace })
   const refusal = await refusalOf(namespaces.delete(removal, call))
   assert.equal(refusal.code, 'RESOURCE_BUSY')
-  assert.match(refusal.message, /1 secrets or credentials/)
+  assert.match(refusal.message, /1 secret or credential;/)
   const secretId = 'default'
   await secrets.delete(wire('DeleteWebhookSecretRequest', { namespace, secretId }), call)
   await namespaces.delete(removal, call)
