@@ -10,10 +10,13 @@ import { serverFolder, ServerProcess } from './server-process.ts'
 export const minioBucket = 'backups'
 export const minioKey = { id: 'test-key', secret: 'test/secret+of-the-key' } as const
 
+/** MinIO refuses to serve on its console's default port, even if the console is off. */
+const consolePort = 13_333
+
 /** Starts MinIO. Its objects survive a crash. */
 export async function startMinio(): Promise<ServerProcess> {
   const file = await condaProgram('minio', { package: 'minio-server' })
-  const [port = 0] = await freePorts(1)
+  const port = (await freePorts(2)).find((each) => each !== consolePort) ?? 0
   const folder = serverFolder('minio')
   // MinIO treats a folder that exists at its first start as a bucket.
   mkdirSync(join(folder, 'data', minioBucket), { recursive: true })
