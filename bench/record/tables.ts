@@ -3,7 +3,7 @@
 import type { Row } from '../../scripts/pages/generated-page.ts'
 import type { StepName } from './plan.ts'
 import type { Recording } from './recording.ts'
-import { type Aim, convertFor, inSeconds, type Read, showMedian, showSpread } from './series.ts'
+import { type Aim, convertFor, type Read, showMedian, showSpread } from './series.ts'
 import { sizeTables } from './size-tables.ts'
 
 /** The first row is the header. */
@@ -88,31 +88,14 @@ const headline: BuildTable = (read) => {
     const all = [read('midnight-1', figure), ...sides.map((side) => read('midnight', figure, side))]
     return [label, ...all.map((series) => showMedian(convertFor(label, series)))]
   }
-  const steadyRate = (step: StepName): string => showSpread(read(step, 'capacity'))
-  const toCustomers = ['schedd', 'bullmq-always'].map((side) =>
-    showMedian(inSeconds(read('realistic-50', 'dispatch delay p99', side))),
-  )
   return [
     ['', 'one node', 'BullMQ', 'three nodes', replicatedPeer],
+    atMidnight('p99 delay when 200,000 small webhooks are due at once (s)', 'dispatch delay p99'),
+    atMidnight('p99 of creations during that peak (ms)', 'creation p99 during the peak'),
+    atMidnight('memory of all processes in that peak, if not limited (MiB)', 'memory'),
     ['jobs enqueued per second by one caller', ...rates('enqueue')],
     ['jobs run per second with 1 slot', ...rates('backlog-1')],
     ['the same with 100 slots', ...rates('backlog-100')],
-    [
-      'steady webhooks per second to 3,000 HTTPS hosts, with an API p99 under 100 ms',
-      steadyRate('steady-realistic'),
-      '',
-      steadyRate('steady-realistic-3'),
-      '',
-    ],
-    [
-      'p99 delay when 50,000 webhooks to 3,000 HTTPS hosts are due at once (s)',
-      ...toCustomers,
-      '',
-      '',
-    ],
-    atMidnight('p99 delay when 200,000 plain webhooks are due at once (s)', 'dispatch delay p99'),
-    atMidnight('p99 of creations during that peak (ms)', 'creation p99 during the peak'),
-    atMidnight('memory of all processes in that peak, if not limited (MiB)', 'memory'),
   ]
 }
 

@@ -144,7 +144,7 @@ function wrapDescriptor(fd: number): OpenFile {
 
 /**
  * Makes `writeDurably` use `fd`, which has O_DSYNC. A durable write then takes one trip to the
- * thread pool instead of two. At 100 tasks/s that cut the p99 dispatch delay from 22 ms to 16.
+ * thread pool instead of two, so it waits only once for a busy event loop.
  */
 function withDsyncWrites(file: OpenFile, fd: number): OpenFile {
   return {
