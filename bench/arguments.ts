@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { setupTools } from '#engine'
 import { type Release, recordedVersions } from '../test-cluster/released/released-program.ts'
+import { countScenarios } from './counts/scenarios.ts'
 import { scenes } from './everyday/scenes.ts'
 import { countHealthy, type Customers } from './realistic/customers.ts'
 import type { ScenarioOptions } from './scenario.ts'
@@ -18,7 +19,8 @@ export interface Checkout {
   readonly folder: string
 }
 
-export interface BenchArguments extends Pick<ScenarioOptions, 'stored' | 'disk' | 'bulk'> {
+export interface BenchArguments
+  extends Pick<ScenarioOptions, 'stored' | 'disk' | 'bulk' | 'sampling'> {
   readonly names: readonly string[]
   readonly nodes: number
   /** The setting `node.memory` of every node, in both versions of a comparison. */
@@ -82,6 +84,7 @@ const comparableWithVersions = [
   'aged-campaign',
   'everyday',
   ...sceneNames,
+  ...countScenarios.map(({ name }) => name),
 ]
 
 const ownersOfFlags = new Map<'cold' | 'kill' | 'bulk', readonly string[]>([
@@ -99,7 +102,7 @@ is also a name: ${sceneNames.join(', ')}
   --nodes 3|1        nodes of the cluster (default 3); "everyday" ignores it, so name only a scene
   --memory AMOUNT    node.memory of each node, such as 1GiB; with --against, in both versions
   --tasks N          instead of what the scenario says
-  --realistic        midnight, steady, sustained, cold-hosts: a secured cluster calls HTTPS hosts
+  --realistic        midnight, steady, sustained, cold-hosts, count-peak: with TLS and HTTPS hosts
     --hosts N              their number (default 3,000), of which 2 % are slow, failing or dead
     --dead N               how many of their names get no answer
     --shared N             how many of them share ten addresses
@@ -124,6 +127,7 @@ is also a name: ${sceneNames.join(', ')}
   --stored N         aged-…: the tasks in the store
   --disk KIND        aged-…: warm (default), cold, or cloud, which imitates a cloud's disk
   --bulk             aged-midnight: beside a bulk deletion
+  --sample OBJECTS   count-…: lists the functions whose objects are "allocated", or "surviving"
   --smoke            skips warm-ups and most waits, to check that a scenario works
   --archive          with continuous, encrypted backup to a local S3 server
   --paired           with --archive: alternates with runs without it, and prints the ratios
@@ -158,6 +162,10 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (values.kill && peers.length > 0) throw new UsageError('--kill: cannot be combined with peers')
   const disk = (['warm', 'cold', 'cloud'] as const).find((kind) => kind === values.disk)
   if (disk === undefined) throw new UsageError('--disk: must be warm, cold or cloud')
+  const sampling = (['none', 'allocated', 'surviving'] as const).find(
+    (one) => one === values.sample,
+  )
+  if (sampling === undefined) throw new UsageError('--sample: must be allocated or surviving')
   const isAged = names.some((name) => name.startsWith('aged-'))
   if (isAged && nodes > 3) throw new UsageError('--nodes: an aged store needs 1 or 3')
   if (values.against !== undefined && peers.length > 0 && !values['in-turn']) {
@@ -199,6 +207,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     kill: values.kill,
     bulk: values.bulk,
     disk,
+    sampling,
     stored: parseCount('stored'),
     against,
     names,
@@ -249,9 +258,9 @@ function parseCustomers(
   }
   if (
     names.length === 0 ||
-    names.some((name) => !/^(midnight|steady|sustained|cold-hosts)$/.test(name))
+    names.some((name) => !/^(midnight|steady|sustained|cold-hosts|count-peak)$/.test(name))
   ) {
-    throw new UsageError('--realistic: name midnight, steady, sustained or cold-hosts')
+    throw new UsageError('--realistic: name midnight, steady, sustained, cold-hosts or count-peak')
   }
   if (values.peers || values.peer.some((id) => !/^(bullmq|schedd)-/.test(id))) {
     throw new UsageError('--realistic: of the peers, only BullMQ runs it; try --peer bullmq-always')
@@ -304,6 +313,7 @@ function parseOptions(args: readonly string[]) {
         smoke: { type: 'boolean', default: false },
         stored: { type: 'string' },
         disk: { type: 'string', default: 'warm' },
+        sample: { type: 'string', default: 'none' },
         bulk: { type: 'boolean', default: false },
         kill: { type: 'boolean', default: false },
         archive: { type: 'boolean', default: false },

@@ -19,13 +19,14 @@ import { agedBacklog } from './aged/restarts.ts'
 import { parseArguments } from './arguments.ts'
 import { Barrier } from './barrier.ts'
 import { scenarios } from './catalog.ts'
+import { countScenarios } from './counts/scenarios.ts'
 import { Lab } from './lab.ts'
 import { failover } from './scenarios/failover.ts'
 
 /** One scene is enough to check how Python's slow workers are driven. `growth` is too heavy. */
 const leftOut = ['processes-4', 'python-enqueue', 'python-backlog', 'growth', failover.name]
 const onSharedNode = scenarios.filter(
-  ({ name }) => !leftOut.includes(name) && !name.startsWith('aged-'),
+  ({ name }) => !leftOut.includes(name) && !/^(aged|count)-/.test(name),
 )
 
 describe('the benchmarks', { concurrency: true }, () => {
@@ -44,6 +45,23 @@ describe('the benchmarks', { concurrency: true }, () => {
         assert.deepEqual(result.faults, [])
         assert.ok(result.figures.some(({ value }) => value > 0))
       })
+    }
+  })
+
+  test('the counting benchmarks see what both threads and the log do', async (t) => {
+    const { nodeArguments } = countScenarios[0] ?? {}
+    const lab = await Lab.open({ nodes: 1, directory: tmpdir(), smoke: true, nodeArguments })
+    keepLogsOnFailure(t, lab.cluster.processes)
+    t.after(() => lab.close())
+    for (const scenario of countScenarios) {
+      const options = parseArguments(['--smoke', '--tasks=16'])
+      const given = { ...options, barrier: new Barrier(1), run: scenario.name }
+      const { figures, faults } = await scenario.run(lab, given)
+      assert.deepEqual(faults, [])
+      const read = (name: string) => figures.find((figure) => figure.name === name)?.value ?? 0
+      assert.ok(read('main thread allocates') > 0 && read('main thread turns') > 0, scenario.name)
+      if (scenario.name === 'count-call') assert.ok(read('log writes') >= 1_000)
+      if (scenario.name === 'count-webhook') assert.ok(read('webhooks thread allocates') > 1_000)
     }
   })
 

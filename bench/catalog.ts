@@ -4,6 +4,7 @@ import { agedMidnight } from './aged/midnight.ts'
 import { agedOutcomes } from './aged/outcomes.ts'
 import { agedBacklog, agedCampaign, agedStart } from './aged/restarts.ts'
 import { agedSplit } from './aged/split.ts'
+import { countScenarios } from './counts/scenarios.ts'
 import { sceneScenarios } from './everyday/scenes.ts'
 import type { ComparedScenario, Scenario } from './scenario.ts'
 import { burst } from './scenarios/burst.ts'
@@ -27,6 +28,7 @@ export const scenarios: readonly Scenario[] = [
   limitedKeys,
   blockedKeys,
   ...sceneScenarios,
+  ...countScenarios,
   failover,
   steps,
   sleepers,

@@ -3,6 +3,7 @@
 import type { Barrier } from './barrier.ts'
 import type { CallBucket } from './call-timeline.ts'
 import type { Costs } from './cost-meter.ts'
+import type { Sampling } from './counts/thread-counts.ts'
 import type { Figure } from './distribution.ts'
 import type { Exactness } from './id-bitmap.ts'
 import type { Lab } from './lab.ts'
@@ -34,6 +35,8 @@ export interface ScenarioOptions {
   readonly disk: 'warm' | 'cold' | 'cloud'
   /** Runs a bulk deletion beside the peak. */
   readonly bulk: boolean
+  /** The objects whose bytes a counting benchmark attributes to functions. */
+  readonly sampling: Sampling
   /** The folder in which aged stores are kept. */
   readonly directory: string
   /**
