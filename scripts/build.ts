@@ -20,7 +20,9 @@ import {
   clientLibrary,
   listEntryPoints,
   libraries,
+  type Library,
   readLibraryManifest,
+  testingLibrary,
   writeCommonJs,
   writeLibrary,
 } from './build-libraries.ts'
@@ -47,27 +49,35 @@ export function buildSteps(): Step[] {
     step('bundle the dashboard', bundleDashboard),
     step('copy what is not code', copyAssets),
     step('package.json and start files', writePackage),
-    step('the libraries as CommonJS', () => writeCommonJs(compiledImports())),
-    ...libraries.map((library) =>
-      step(readLibraryManifest(library).name, () => writeLibrary(library, compiledImports())),
-    ),
-    step('the dependencies of the client', () => bundleDependencies(clientLibrary)),
-    step('bundle the node of test clusters', writeTestNode),
-    step('resolve subpath imports', resolveSubpathImports),
+    ...assemblySteps(libraries),
     step('bundle the commands', bundleCommands),
     ...smokeSteps(dist),
   ]
 }
 
-/** Builds only dist/client, without compiling the server. */
-export function clientBuildSteps(): Step[] {
+/** Builds only the client, or both libraries, without the server's package and its dashboard. */
+export function libraryBuildSteps(chosen: readonly Library[]): Step[] {
+  const hasTesting = chosen.includes(testingLibrary)
+  const project = hasTesting ? 'tsconfig.testing.json' : 'tsconfig.client.json'
   return [
     step('empty dist/, except for the site', emptyDistExceptSite),
-    commandStep('compile (tsc)', 'tsc', ['-p', 'tsconfig.client.json', '--outDir', dist]),
+    commandStep('compile (tsc)', 'tsc', ['-p', project, '--outDir', dist]),
     step('copy what is not code', copyAssets),
-    step('the client as CommonJS', () => writeCommonJs(compiledImports())),
-    step('@schedd/client', () => writeLibrary(clientLibrary, compiledImports())),
+    ...assemblySteps(chosen),
+  ]
+}
+
+/** Turns the compiled modules into the npm packages of these libraries, which include the client. */
+function assemblySteps(chosen: readonly Library[]): Step[] {
+  return [
+    step('the libraries as CommonJS', () => writeCommonJs(compiledImports())),
+    ...chosen.map((library) =>
+      step(readLibraryManifest(library).name, () => writeLibrary(library, compiledImports())),
+    ),
     step('the dependencies of the client', () => bundleDependencies(clientLibrary)),
+    ...(chosen.includes(testingLibrary)
+      ? [step('bundle the node of test clusters', writeTestNode)]
+      : []),
     step('resolve subpath imports', resolveSubpathImports),
   ]
 }

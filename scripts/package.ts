@@ -13,8 +13,8 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildSteps, clientBuildSteps } from './build.ts'
-import { clientLibrary, libraries, readLibraryManifest } from './build-libraries.ts'
+import { buildSteps, libraryBuildSteps } from './build.ts'
+import { clientLibrary, libraries, type Library, readLibraryManifest } from './build-libraries.ts'
 import { commonJsFolder } from './npm-exports.ts'
 import { aptScratch } from './package-apt.ts'
 import { makeDebianPackage } from './package-debian.ts'
@@ -60,13 +60,15 @@ const usage = `usage: npm run package -- [OPTION...]
   --image        an OCI image too; needs umoci and apt-get
   --npm          only the npm packages
   --client       only the Node client, which takes seconds
+  --testing      only the Node client and @schedd/testing, which also takes seconds
   --quick        do not compress the large archives
   --no-build     pack dist/ as "npm run build" left it`
 
 interface Options {
   readonly architectures: readonly Architecture[]
   readonly nodeSource: NodeSource
-  readonly isClientOnly: boolean
+  readonly libraries: readonly Library[]
+  readonly hasServer: boolean
   readonly hasImage: boolean
   readonly isQuick: boolean
   readonly isBuilt: boolean
@@ -76,16 +78,16 @@ const nodeScratch = join(packages, 'node')
 const nodes = new Map<Architecture, FetchedNode>()
 
 function packageSteps(options: Options): Step[] {
-  const { architectures, isClientOnly } = options
-  const build = isClientOnly ? clientBuildSteps() : buildSteps()
+  const { architectures, hasServer } = options
+  const build = hasServer ? buildSteps() : libraryBuildSteps(options.libraries)
   return [
     ...(options.isBuilt ? [] : build),
     step('empty dist/packages/', () => emptyPackages(options)),
     // The npm packages come first, so that a machine which cannot download Node still gets them.
-    ...(isClientOnly ? [clientLibrary] : libraries).map((each) =>
+    ...options.libraries.map((each) =>
       step(`npm: ${readLibraryManifest(each).name}`, () => packLibrary(each)),
     ),
-    ...(isClientOnly ? [] : [step('npm: schedd', () => packServer(options.isQuick))]),
+    ...(hasServer ? [step('npm: schedd', () => packServer(options.isQuick))] : []),
     ...(architectures.length === 0 ? [] : [step('wheel: schedd-client', () => packClientWheel())]),
     ...architectures.flatMap((architecture) => listArchitectureSteps(architecture, options)),
     step('checksums', writeChecksums),
@@ -131,9 +133,10 @@ function listArchitectureSteps(architecture: Architecture, options: Options): St
   ]
 }
 
-function emptyPackages({ isClientOnly }: Options): string {
-  const built = join(dist, isClientOnly ? clientLibrary.folder : 'bin')
-  if (!existsSync(built)) throw new PackageFailure('run "npm run build" first')
+function emptyPackages(options: Options): string {
+  const needed = options.hasServer ? ['bin'] : options.libraries.map(({ folder }) => folder)
+  const isBuilt = needed.every((folder) => existsSync(join(dist, folder)))
+  if (!isBuilt) throw new PackageFailure('run "npm run build" first')
   rmSync(packages, { recursive: true, force: true })
   mkdirSync(packages, { recursive: true })
   return ''
@@ -186,6 +189,7 @@ function readOptions(args: string[]): Options {
       arch: { type: 'string', multiple: true, default: ['x64'] },
       node: { type: 'string', default: 'nodejs.org' },
       client: { type: 'boolean', default: false },
+      testing: { type: 'boolean', default: false },
       image: { type: 'boolean', default: false },
       npm: { type: 'boolean', default: false },
       quick: { type: 'boolean', default: false },
@@ -197,11 +201,13 @@ function readOptions(args: string[]): Options {
   if (unknown !== undefined) throw new Error(`--arch: there are no packages for "${unknown}"`)
   const nodeSource = nodeSources.find((name) => name === values.node)
   if (nodeSource === undefined) throw new Error(`--node must be ${nodeSources.join(' or ')}`)
-  const chosen = values.npm || values.client ? [] : [...new Set(values.arch.filter(isKnown))]
+  const hasServer = !values.client && !values.testing
+  const chosen = values.npm || !hasServer ? [] : [...new Set(values.arch.filter(isKnown))]
   return {
     architectures: chosen,
     nodeSource,
-    isClientOnly: values.client,
+    libraries: values.client && !values.testing ? [clientLibrary] : libraries,
+    hasServer,
     hasImage: values.image,
     isQuick: values.quick,
     isBuilt: values['no-build'],

@@ -64,17 +64,19 @@ const prepareClone = `
   NODE_COMPILE_CACHE="$clone/node_modules/.cache" npm run prepare --prefix "$clone"
   mv dist/* "$folder"`
 
-/** Returns the path of an npm package's tarball. The client's is built without the server. */
+/** Returns the path of an npm package's tarball. The libraries are built without the server. */
 export async function tarball(name: 'schedd' | `schedd-${'client' | 'testing'}`): Promise<string> {
-  const folder = name === 'schedd-client' ? await clientPackages() : await allPackages()
-  return join(folder, `${name}-${version}.tgz`)
+  const file = `${name}-${version}.tgz`
+  if (name === 'schedd-client') return join(await libraryPackages('client'), file)
+  const needsAll = name === 'schedd' || Boolean(process.env['RELEASE_PACKAGES'])
+  return join(needsAll ? await allPackages() : await libraryPackages('testing'), file)
 }
 
 const packageCommand = [process.execPath, 'scripts/package.ts']
 
-async function clientPackages(): Promise<string> {
-  const dist = await buildOnce('client', (SCHEDD_DIST) =>
-    run([...packageCommand, '--client'], { SCHEDD_DIST }),
+async function libraryPackages(option: 'client' | 'testing'): Promise<string> {
+  const dist = await buildOnce(option, (SCHEDD_DIST) =>
+    run([...packageCommand, `--${option}`], { SCHEDD_DIST }),
   )
   return join(dist, 'packages')
 }

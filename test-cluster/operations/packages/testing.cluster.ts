@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { version } from '#engine/kernel/version'
 import { parsePage } from '#test-cluster/interfaces/manual/page'
-import { orSkip } from '#test-cluster/rig/servers/missing-tool'
 import { Application, canInstall } from './application.ts'
-import { allPackages, root, tarball, withBuild } from './built.ts'
+import { root, tarball, withBuild } from './built.ts'
 import { formatImports, loadBuild, moduleKinds } from './installed.ts'
 import { assertRefusesOlderNode } from './older-node.ts'
 
@@ -81,9 +81,11 @@ test('warns', async () => {
 })`
 
 test('an application tests with the tarball of @schedd/testing', withBuild, async (t) => {
-  if (!(await canInstall(t)) || (await orSkip(t, allPackages())) === undefined) return
+  if (!(await canInstall(t))) return
   const application = new Application(t)
-  await application.install(await tarball('schedd-client'), await tarball('schedd-testing'))
+  // One command has built both tarballs, as the guide tells the user.
+  const testing = await tarball('schedd-testing')
+  await application.install(join(dirname(testing), `schedd-client-${version}.tgz`), testing)
 
   await t.test('it brings no native module', () => {
     const native = '**/{*.node,binding.gyp}'
