@@ -340,7 +340,8 @@ test('a job that has moved still runs in the queue that the application lists', 
 
 test('a stored schedule is written again without the options that it never had', async (t) => {
   const daily = { cron: '@daily' }
-  const report = job('report', { ...daily, overlap: 'buffer-one', catchup: 'all', run() {} })
+  const policies = { overlap: 'buffer-one', catchup: 'all' } as const
+  const report = job('report', { ...daily, ...policies, timeZone: 'Asia/Tokyo', run() {} })
   const { client } = await working(t, [report])
   await client.schedules.create({
     scheduleId: 'old',
@@ -352,6 +353,9 @@ test('a stored schedule is written again without the options that it never had',
   await assert.rejects(report.schedule('old', daily), /catchup: is set in the job/)
   await report.schedule('old', { ...daily, catchup: 'once', overlap: 'allow-all' })
   await assert.rejects(report.schedule('old', daily), /overlap: is set in the job/)
+  await assert.rejects(report.schedule('new', { ...daily, ...policies }), /timeZone: is set/)
+  await report.schedule('old', { ...daily, ...policies, timeZone: 'Asia/Tokyo' })
+  await assert.rejects(report.schedule('old', { ...daily, ...policies }), /timeZone: is set/)
 })
 
 test('a foreign schedule and an option that is not inherited are refused', async (t) => {

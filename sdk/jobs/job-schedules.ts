@@ -104,7 +104,7 @@ export async function* listSchedules(job: ScheduledJob): AsyncGenerator<Schedule
 }
 
 /**
- * Refuses a `when` that leaves out an option which the caller may expect it to inherit. A policy
+ * Refuses a `when` that leaves out an option which the caller may expect it to inherit. It
  * passes if the stored schedule has its default already, since a program may repeat the call at
  * each start.
  */
@@ -117,12 +117,13 @@ export async function checkUninherited(job: ScheduledJob, id: string, when: When
   const mode = (typeof catchup === 'string' ? catchup : catchup?.mode) ?? 'once'
   const lacksOverlap = overlap !== 'skip' && when.overlap === undefined
   const lacksCatchup = mode !== 'once' && when.catchup === undefined
-  const stored = lacksOverlap || lacksCatchup ? await findSchedule(job, id) : undefined
+  const { timeZone = '' } = declaration
+  const lacksZone = timeZone !== '' && timeZone !== 'UTC' && !when.timeZone && dependsOnZone(when)
+  const stored = lacksOverlap || lacksCatchup || lacksZone ? await findSchedule(job, id) : undefined
   const own = stored?.task.worker?.handler === job.name ? stored : undefined
   if (lacksOverlap && own?.overlap !== 'SKIP') throw invalidArgument('overlap', description)
   if (lacksCatchup && own?.catchup.mode !== 'ONCE') throw invalidArgument('catchup', description)
-  const { timeZone = '' } = declaration
-  if (timeZone !== '' && timeZone !== 'UTC' && !when.timeZone && dependsOnZone(when)) {
+  if (lacksZone && (own === undefined || (own.timeZone || 'UTC') !== 'UTC')) {
     // Inheriting the zone would move the runs of every schedule that a program writes again.
     throw invalidArgument('timeZone', `${description}, as '${timeZone}' or 'UTC'`)
   }

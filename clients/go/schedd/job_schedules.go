@@ -239,7 +239,7 @@ func findScheduledHandler(schedule *Schedule) string {
 var zonelessCron = regexp.MustCompile(`^(\*(/(1|3|5|15))? \* \* \* \*(\n|$))+$`)
 
 // checkUninherited refuses a when that leaves out an option of the job's declared schedule, which
-// the caller may expect it to inherit. A policy passes if the stored schedule has its default
+// the caller may expect it to inherit. It passes if the stored schedule has its default
 // already, since a program may repeat the call at each start.
 func (d *Definition[In, Out]) checkUninherited(ctx context.Context, client *Client, id string, when When) error {
 	if d.when == nil {
@@ -249,13 +249,11 @@ func (d *Definition[In, Out]) checkUninherited(ctx context.Context, client *Clie
 	// Only such an expression, or an interval that is not whole days, means the same in every zone.
 	hasZonelessTimes := zonelessCron.MatchString(when.Cron) || when.Every%(24*time.Hour) != 0
 	dependsOnZone := !hasZonelessTimes || when.Calendars != nil && len(*when.Calendars) > 0
-	if zone := cmp.Or(d.when.TimeZone, "UTC"); zone != "UTC" && when.TimeZone == "" && dependsOnZone {
-		// Inheriting the zone would move the runs of every schedule that a program writes again.
-		return invalid("When.TimeZone", fmt.Sprintf(`%s, as %q or "UTC"`, why, zone))
-	}
+	zone := cmp.Or(d.when.TimeZone, "UTC")
+	lacksZone := zone != "UTC" && when.TimeZone == "" && dependsOnZone
 	lacksOverlap := cmp.Or(d.when.Overlap, OverlapSkip) != OverlapSkip && when.Overlap == ""
 	lacksCatchup := cmp.Or(d.when.Catchup.Mode, CatchupOnce) != CatchupOnce && when.Catchup.Mode == ""
-	if !lacksOverlap && !lacksCatchup {
+	if !lacksZone && !lacksOverlap && !lacksCatchup {
 		return nil
 	}
 	stored, err := client.Schedules.Get(ctx, id)
@@ -263,6 +261,10 @@ func (d *Definition[In, Out]) checkUninherited(ctx context.Context, client *Clie
 		return err
 	}
 	isNew := err != nil || findScheduledHandler(stored) != d.name
+	if lacksZone && (isNew || cmp.Or(stored.Spec.TimeZone, "UTC") != "UTC") {
+		// Inheriting the zone would move the runs of every schedule that a program writes again.
+		return invalid("When.TimeZone", fmt.Sprintf(`%s, as %q or "UTC"`, why, zone))
+	}
 	if lacksOverlap && (isNew || stored.OverlapPolicy != OverlapSkip) {
 		return invalid("When.Overlap", why)
 	}

@@ -355,7 +355,7 @@ func foreignSchedules(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Appli
 		}
 	}
 	// A stored schedule that has the defaults already is not refused for them.
-	all.Overlap = schedd.OverlapBufferOne
+	all.Overlap, all.TimeZone = schedd.OverlapBufferOne, "Asia/Tokyo"
 	eager := schedd.Define[none, none]("eager").Scheduled(all, none{})
 	must(schedd.Define[none, none]("eager").Schedule(ctx, client, "old", yearly, none{}))
 	must(eager.Schedule(ctx, client, "old", yearly, none{}))

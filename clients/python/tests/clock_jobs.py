@@ -84,6 +84,11 @@ class JobsTest(unittest.TestCase):
             lax.schedule("of-lax", {**skip, "cron": ["*/5 * * * *", "*/10 * * * *"]})
         lax.schedule("of-lax", {**skip, "cron": "*/5 * * * *"})
         lax.schedule("of-lax", {"every": "36h"})
+        # The stored schedule is in UTC, so a call without a zone leaves its zone alone.
+        lax.schedule("of-lax", {"cron": "@yearly"})
+        lax.schedule("of-lax", {"cron": "@yearly", "time_zone": "Asia/Tokyo"})
+        with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
+            lax.schedule("of-lax", {"cron": "@yearly"})
         with self.assertRaisesRegex(SchedulerError, "belongs to the job lax"):
             strict.schedule("of-lax", when)
 

@@ -4,7 +4,7 @@ All jobs of a namespace share the ids of schedules, so a schedule belongs to the
 name as their handler.
 """
 
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from datetime import datetime
 
 from schedd._async.schedules import AsyncSchedules
@@ -39,18 +39,25 @@ class AsyncJobSchedules:
         if _lacks_first_run(stored) and stored.state == "ACTIVE":
             await self._schedules.trigger(schedule_id, request_id=_FIRST_RUN)
 
-    async def require_defaults(self, schedule_id: str, policies: Sequence[str], why: str) -> None:
-        """Refuses a call that leaves out these policies, unless it would not change them.
+    async def require_defaults(
+        self, schedule_id: str, left_out: Mapping[str, tuple[str, str]]
+    ) -> None:
+        """Refuses a call that leaves out these options, unless it would not change them.
 
-        A program may repeat the call for a stored schedule at each start.
+        A program may repeat the call for a stored schedule at each start. `left_out` has the
+        default of each option, and the reason for a refusal.
         """
         stored = await self._find(schedule_id)
-        if stored is None or _find_handler(stored) != self._job:
-            raise invalid_argument(policies[0], why)
-        if "overlap_policy" in policies and stored.overlap_policy != "SKIP":
-            raise invalid_argument("overlap_policy", why)
-        if "catchup" in policies and stored.catchup and stored.catchup.mode != "ONCE":
-            raise invalid_argument("catchup", why)
+        kept: dict[str, str] = {}
+        if stored is not None and _find_handler(stored) == self._job:
+            kept = {
+                "overlap_policy": stored.overlap_policy,
+                "catchup": stored.catchup.mode if stored.catchup else "ONCE",
+                "time_zone": (stored.spec and stored.spec.time_zone) or "UTC",
+            }
+        for name, (default, why) in left_out.items():
+            if kept.get(name) != default:
+                raise invalid_argument(name, why)
 
     async def delete(self, schedule_id: str) -> list[str]:
         await self._read_and_check_owner(schedule_id)

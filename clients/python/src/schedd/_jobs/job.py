@@ -196,8 +196,8 @@ class Job[**P, R]:
         If another declared job has a schedule with this id, it raises `SCHEDULE_EXISTS`.
         """
         plan = self._plan_schedule(when, self._definition.signature.name_arguments(args, kwargs))
-        if left_out := self._list_uninherited_policies(when):
-            self._open_schedules().require_defaults(schedule_id, left_out, _NOT_INHERITED)
+        if left_out := self._list_uninherited(when, plan[0]):
+            self._open_schedules().require_defaults(schedule_id, left_out)
         apply = functools.partial(self._open_schedules().apply, schedule_id, *plan)
         if not self._app._join_transaction(apply):
             apply()
@@ -207,9 +207,8 @@ class Job[**P, R]:
     ) -> None:
         """The asyncio version of `schedule`."""
         plan = self._plan_schedule(when, self._definition.signature.name_arguments(args, kwargs))
-        if left_out := self._list_uninherited_policies(when):
-            schedules = self._open_async_schedules()
-            await schedules.require_defaults(schedule_id, left_out, _NOT_INHERITED)
+        if left_out := self._list_uninherited(when, plan[0]):
+            await self._open_async_schedules().require_defaults(schedule_id, left_out)
         apply = functools.partial(self._open_schedules().apply, schedule_id, *plan)
         if not await self._app._ajoin_transaction(apply):
             await self._open_async_schedules().apply(schedule_id, *plan)
@@ -461,24 +460,29 @@ class Job[**P, R]:
     ) -> tuple[ScheduleFields, bool]:
         """Returns the fields of a run-time schedule, and whether a new one starts at once."""
         fields = self._build_schedule(when, named)
-        own = self._definition.options
-        zone, default = own.get("time_zone"), dict(fields).get("time_zone", "UTC")
-        if zone and zone != default and not when.get("time_zone") and depends_on_zone(when):
-            # Inheriting the zone would move the runs of every schedule that is written again.
-            raise invalid_argument("time_zone", f"{_NOT_INHERITED}, as {zone!r} or {default!r}")
         return fields, bool(encode(bool, when.get("immediately"), "immediately"))
 
-    def _list_uninherited_policies(self, when: Mapping[str, Any]) -> list[str]:
-        """Lists the policies that the definition changes from their defaults, and `when` omits."""
+    def _list_uninherited(
+        self, when: Mapping[str, Any], fields: ScheduleFields
+    ) -> dict[str, tuple[str, str]]:
+        """Finds the options that the definition changes from their defaults, and `when` omits.
+
+        Each comes with the value that it would get, and with the reason for a refusal.
+        """
         own = self._definition.options
         catchup: Any = own.get("catchup")
         mode = catchup["mode"] if isinstance(catchup, Mapping) and "mode" in catchup else catchup
         mode = getattr(mode, "mode", mode)
-        is_changed = {
-            "overlap_policy": (own.get("overlap_policy") or "skip").lower() != "skip",
-            "catchup": isinstance(mode, str) and mode.lower() in ("skip", "all"),
-        }
-        return [name for name in is_changed if is_changed[name] and not when.get(name)]
+        changed: dict[str, tuple[str, str]] = {}
+        if (own.get("overlap_policy") or "skip").lower() != "skip":
+            changed["overlap_policy"] = ("SKIP", _NOT_INHERITED)
+        if isinstance(mode, str) and mode.lower() in ("skip", "all"):
+            changed["catchup"] = ("ONCE", _NOT_INHERITED)
+        zone, default = own.get("time_zone"), str(dict(fields).get("time_zone", "UTC"))
+        if zone and zone != default and not when.get("time_zone") and depends_on_zone(when):
+            # Inheriting the zone would move the runs of every schedule that is written again.
+            changed["time_zone"] = (default, f"{_NOT_INHERITED}, as {zone!r} or {default!r}")
+        return {name: one for name, one in changed.items() if not when.get(name)}
 
     def _build_schedule(
         self, when: Mapping[str, Any], named: Mapping[str, object]
