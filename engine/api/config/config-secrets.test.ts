@@ -107,3 +107,35 @@ test('twin callbacks keep their secrets when a later, unrelated one is deleted',
   const before = { callbacks: [...twins, calling('https://b.test/old')] }
   assert.deepEqual(applied(withoutSecrets({ callbacks: twins }), before), { callbacks: twins })
 })
+
+test('a callback whose path changes does not inherit the secret of a deleted one', () => {
+  const moved = calling('https://a.test/new?token=<secret>')
+  const [first, second] = [calling('https://a.test/a?token=A'), calling('https://a.test/b?token=B')]
+  assert.deepEqual(applied({ callbacks: [moved] }, { callbacks: [first, second] }), [
+    'schedule.callbacks[0].target.webhook.url',
+  ])
+  const own = calling('https://a.test/new?token=B')
+  const ofSuccess = calling('https://a.test/a?token=A', 'COMPLETED')
+  assert.deepEqual(applied({ callbacks: [moved] }, { callbacks: [ofSuccess, second] }), {
+    callbacks: [own],
+  })
+  const reordered = { callbacks: [moved, withoutSecrets(first)] }
+  assert.deepEqual(applied(reordered, { callbacks: [first, second] }), { callbacks: [own, first] })
+})
+
+test("a callback whose token changes does not inherit its deleted twin's header", () => {
+  const twins = [
+    to('https://a.test/?token=A', 'Bearer A'),
+    to('https://a.test/?token=B', 'Bearer B'),
+  ]
+  const rotated = to('https://a.test/?token=C', '<secret>')
+  assert.deepEqual(applied({ callbacks: [rotated] }, { callbacks: twins }), [
+    'schedule.callbacks[0].target.webhook.headers.authorization',
+  ])
+  assert.deepEqual(
+    applied({ callbacks: [withoutSecrets(twins[0]), rotated] }, { callbacks: twins }),
+    {
+      callbacks: [twins[0], to('https://a.test/?token=C', 'Bearer B')],
+    },
+  )
+})

@@ -71,9 +71,13 @@ export function restoreSecrets(
 const leftOut = 'was left out of the export, and there is none for this receiver here'
 
 /**
- * Finds the stored value for the same address, or for the same position in the definition if only
- * the URL's path or query has changed. Callbacks may share an address and differ in their secrets.
- * Those are told apart by their events, and then by their position, unless the file removes a twin.
+ * Finds the stored value for a placeholder, or nothing if it could be another receiver's.
+ *
+ * Callbacks may share an address and differ in their secrets. Such twins are told apart by their
+ * events, and then by their position, unless the file removes one of them.
+ *
+ * If the URL's path or query has changed, the value comes from an address of the same host that the
+ * file no longer has. A position says nothing then, since the file may also delete a callback.
  */
 function findStoredSecret(
   { known, given }: { readonly known: Holder[]; readonly given: Holder[] },
@@ -87,20 +91,30 @@ function findStoredSecret(
     ...new Set(holders.map(({ part }) => read.valueOf(part)).filter(isString)),
   ]
   const same = known.filter(({ part }) => read.addressOf(part) === read.addressOf(wanted.part))
-  const here = (valuesOf(same).length > 0 ? same : known).filter(
-    ({ part, path }) =>
-      path.join() === wanted.path.join() && originOf(part) === originOf(wanted.part),
-  )
-  const candidates = [same, same.filter(({ events }) => events === wanted.events)]
-  const hasLostTwin = countTwins(given, wanted) < countTwins(known, wanted)
-  if (!hasLostTwin || valuesOf(same).length === 0) candidates.push(here)
+  const twins = valuesOf(same).length > 0 ? same : listTwins(known, wanted)
+  const hasMoved = valuesOf(twins).length === 0
+  const sources = hasMoved ? known.filter((one) => mayHaveBecome(one, wanted, given)) : twins
+  const candidates = [sources, sources.filter(({ events }) => events === wanted.events)]
+  if (!hasMoved && listTwins(given, wanted).length >= listTwins(known, wanted).length) {
+    candidates.push(twins.filter(({ path }) => path.join() === wanted.path.join()))
+  }
   return candidates.map(valuesOf).find((values) => values.length === 1)?.[0]
 }
 
-/** Counts the holders whose address looks like that of `wanted` in an export. */
-function countTwins(holders: readonly Holder[], wanted: Holder): number {
+/** Returns whether `edited` may be `stored` with another path or query. */
+function mayHaveBecome(stored: Holder, edited: Holder, given: readonly Holder[]): boolean {
+  const placeOf = ({ path }: Holder): string => path.filter((step) => !/^\d+$/.test(step)).join()
+  if (placeOf(stored) !== placeOf(edited)) return false
+  if (originOf(stored.part) !== originOf(edited.part)) return false
+  const isStillThere = (one: Holder): boolean =>
+    placeOf(one) === placeOf(stored) && one.events === stored.events
+  return !listTwins(given, stored).some(isStillThere)
+}
+
+/** Lists the holders whose address looks like that of `wanted` in an export. */
+function listTwins(holders: readonly Holder[], wanted: Holder): Holder[] {
   const address = hideUrl(addressOf(wanted.part))
-  return holders.filter(({ part }) => hideUrl(addressOf(part)) === address).length
+  return holders.filter(({ part }) => hideUrl(addressOf(part)) === address)
 }
 
 const isString = (value: unknown): value is string => typeof value === 'string'
