@@ -2,10 +2,10 @@
 // value that cannot be encoded is replaced by a note.
 //   CLIENT-13. A handler's return value never turns completed work into a failure.
 
-import { stringifyExactJson } from '../../proto/read/exact-json.ts'
 import { apiLimits } from '../../proto/limits.ts'
 import { shareAcrossCopies } from './class-brands.ts'
 import { isInTime } from './clock.ts'
+import { stringifyWholeJson } from './json-loss.ts'
 
 export interface HandlerResult {
   readonly data: Uint8Array
@@ -89,7 +89,7 @@ function encodeValue(result: unknown): HandlerResult {
   if (typeof result === 'string') {
     return { ...whole, data: Buffer.from(result), contentType: 'text/plain; charset=utf-8' }
   }
-  const text = stringifyExactJson(result)
+  const text = stringifyWholeJson(result)
   if (text === undefined) throw new TypeError(`a ${typeof result} can not be written as JSON`)
   return { ...whole, data: Buffer.from(text), contentType: 'application/json' }
 }

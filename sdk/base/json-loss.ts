@@ -2,6 +2,7 @@
 // jobs both refuse those. Every payload is searched, so plain objects and lists are checked first.
 
 import { types } from 'node:util'
+import { stringifyExactJson } from '../../proto/read/exact-json.ts'
 
 export type Holder = Record<PropertyKey, unknown>
 
@@ -53,6 +54,15 @@ export function findJsonLoss(value: unknown, survey: Survey, levelsLeft: number)
   if (typeof value === 'bigint') survey.isAltered = survey.hasRestorable = true
   const isDropped = typeof value === 'function' || typeof value === 'symbol'
   return isDropped ? lose(`is a ${typeof value}`) : undefined
+}
+
+/** Like `stringifyExactJson`, but throws a TypeError if JSON would empty a part of the value. */
+export function stringifyWholeJson(value: unknown): string | undefined {
+  // This throws on a circular value, so the search below ends without a limit.
+  const text = stringifyExactJson(value)
+  const loss = text === undefined ? undefined : findJsonLoss(value, newSurvey(), Infinity)
+  if (loss === undefined) return text
+  throw new TypeError(`${formatPath(loss.path) || 'it'} ${loss.what}, which JSON cannot hold`)
 }
 
 function findLossInside(value: Holder, survey: Survey, levelsLeft: number): Loss | undefined {

@@ -43,6 +43,7 @@ test('later attempts get the stored result, whatever its type', async () => {
 test('a result that can not be remembered leaves a note; the work is done once (CLIENT-13)', async () => {
   const odd: readonly [result: unknown, kept: unknown][] = [
     [{ toJSON: () => assert.fail('not now') }, /^the result was left out: not now/],
+    [new Set([1]), /^the result was left out: it is of the class Set/],
     [[2n ** 60n], /^1152921504606846976$/],
     [new Response('sent'), /^sent$/],
   ]

@@ -15,6 +15,7 @@ import { RollbackGuard } from './rollback-guard.ts'
 import { NonRetryableError, RetryAfter } from './worker-outcomes.ts'
 import { findWatch, replaceWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
+import { stringifyWholeJson } from '../base/json-loss.ts'
 import { checkOptions, onlyNames } from '../base/option-names.ts'
 
 export interface DedupeOptions {
@@ -138,6 +139,8 @@ async function serializeResult(result: unknown, createdMs: number | undefined): 
     ? { base64: Buffer.from(bytes).toString('base64') }
     : { value: result }
   try {
+    // A repeat must not get a value of which the first attempt has reported only a note.
+    if (!bytes) stringifyWholeJson(result)
     return stringifyExactJson({ ...stored, createdMs }) as string
   } catch (error) {
     return JSON.stringify({ value: omissionNote(error), createdMs })

@@ -150,6 +150,7 @@ test('a task completes even if its result must be truncated or omitted (CLIENT-1
     cycle: [cycle, /left out: .*circular/, true],
     function: [() => 1, /left out: a function/, true],
     symbol: [Symbol('x'), /left out: a symbol/, true],
+    set: [{ ids: new Set([1]) }, /left out: ids is of the class Set/, true],
     throwing: [throwing, /left out: not now/, true],
     long: ['ä'.repeat(40_000), /^ä{32768}$/, true],
     json: [['x'.repeat(70_000)], /^\["x{65534}$/, true],
