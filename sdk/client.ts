@@ -103,6 +103,7 @@ import {
   wireEnums,
   wireTime,
 } from './base/wire-values.ts'
+import { ignoreArrayIndexes } from './base/array-callbacks.ts'
 import { checkOptions, onlyNames, toggle } from './base/option-names.ts'
 import { elsewhere } from './base/shape.ts'
 import {
@@ -121,6 +122,10 @@ import { historyQueryFields, taskFilterFields } from './generated/names.ts'
  * call has a deadline, takes an AbortSignal, and rejects with a {@link SchedulerError}.
  */
 export class SchedulerClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   /** Manages schedules, which create tasks repeatedly. */
   readonly schedules: ScheduleClient
   /** Manages groups, in which a parent task waits for its children. */

@@ -21,6 +21,7 @@ import { applyResources } from './resource-apply.ts'
 import type { Resource } from './resource-parts.ts'
 import { wireScheduleOf } from '../resources/schedule-codec.ts'
 import { shortName, wireEnums } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, nested, onlyNames } from '../base/option-names.ts'
 import { namespaceFields } from '../calls/call-fields.ts'
 import { connectionFields } from '../generated/names.ts'
@@ -67,6 +68,10 @@ export interface ResourceChange {
 }
 
 export class ConfigClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly calls: Calls
 
   constructor(calls: Calls) {

@@ -58,6 +58,7 @@ import { listJobQueues, type OwnQueues, type QueueOwner } from './own-queues.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
 import { toJsonSchema } from './standard-schema.ts'
 import { Strictness } from './strictness.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, toggle } from '../base/option-names.ts'
 
 /** The part of an application that its jobs use. */
@@ -77,6 +78,10 @@ export class Job<
   Missing = unknown,
   Input = unknown,
 > {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   readonly name: Name
   /** This exists only at compile time, to carry a type for {@link Implementation}. */
   declare readonly '~missing'?: Missing

@@ -9,6 +9,7 @@ import { receiverOf } from '../generated/from-wire.ts'
 import { taskFilterToWire } from '../generated/to-wire.ts'
 import type { FailureKind, ReceiverHealth, TaskFilterOptions } from '../generated/types.ts'
 import { counts, dateOf, pick, shortName } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions } from '../base/option-names.ts'
 import { namespaceFields, readFields } from '../calls/call-fields.ts'
 import { taskFilterFields } from '../generated/names.ts'
@@ -76,6 +77,10 @@ export interface FailureGroups {
 type FailureFilter = Omit<TaskFilterOptions, 'states'>
 
 export class FailureClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly calls: Calls
 
   constructor(calls: Calls) {

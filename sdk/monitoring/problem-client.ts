@@ -6,6 +6,7 @@ import type { NamespaceOptions } from '../calls/client-types.ts'
 import { problemOf } from '../generated/from-wire.ts'
 import type { Problem } from '../generated/types.ts'
 import { type TimeInput, wireTime } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, onlyNames } from '../base/option-names.ts'
 import { namespaceFields } from '../calls/call-fields.ts'
 
@@ -23,6 +24,10 @@ export interface AcknowledgeOptions extends NamespaceOptions {
 }
 
 export class ProblemClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly calls: Calls
 
   constructor(calls: Calls) {

@@ -8,12 +8,17 @@ import { calendarPaths, calendarToWire } from '../generated/to-wire.ts'
 import type { Calendar, CalendarInput, CalendarSettings } from '../generated/types.ts'
 import { ResourceCalls } from './resource-calls.ts'
 import { maskOf } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, toggle } from '../base/option-names.ts'
 import { elsewhere } from '../base/shape.ts'
 import { changeFields, namespaceFields } from '../calls/call-fields.ts'
 import { calendarFields } from '../generated/names.ts'
 
 export class CalendarClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly resource: ResourceCalls<'Calendar', Calendar>
 
   constructor(calls: Calls) {

@@ -8,6 +8,7 @@ import type { BrokerConnection, ConnectionInput, ConnectionSettings } from '../g
 import type { CallOptions } from '../calls/options.ts'
 import { ResourceCalls } from './resource-calls.ts'
 import { definedKeys, maskOf, msOf } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions } from '../base/option-names.ts'
 import { elsewhere } from '../base/shape.ts'
 import { connectionFields } from '../generated/names.ts'
@@ -21,6 +22,10 @@ export interface ConnectionTest {
 }
 
 export class ConnectionClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly resource: ResourceCalls<'Connection', BrokerConnection>
 
   constructor(calls: Calls) {

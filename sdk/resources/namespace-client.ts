@@ -20,6 +20,7 @@ import type {
 import type { CallOptions } from '../calls/options.ts'
 import { ResourceCalls } from './resource-calls.ts'
 import { deepMaskOf, maskOf, unset } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, nested, toggle } from '../base/option-names.ts'
 import { elsewhere } from '../base/shape.ts'
 import { withQuotas } from '../base/zero-limits.ts'
@@ -31,6 +32,10 @@ interface ChangeOptions extends CallOptions {
 }
 
 export class NamespaceClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly resource: ResourceCalls<'Namespace', Namespace>
 
   constructor(calls: Calls) {

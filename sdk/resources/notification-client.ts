@@ -22,6 +22,7 @@ import type {
 import type { CallOptions } from '../calls/options.ts'
 import { ResourceCalls } from './resource-calls.ts'
 import { deepMaskOf, maskOf, msOf } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions } from '../base/option-names.ts'
 import { elsewhere } from '../base/shape.ts'
 import { notificationChannelFields, notificationRuleFields } from '../generated/names.ts'
@@ -41,6 +42,10 @@ export interface ChannelTest {
 type UpdateOptions = CallOptions & { readonly etag?: string }
 
 export class ChannelClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly resource: ResourceCalls<'NotificationChannel', NotificationChannel>
 
   constructor(calls: Calls) {
@@ -96,6 +101,10 @@ export class ChannelClient {
 }
 
 export class RuleClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly resource: ResourceCalls<'NotificationRule', ReturnedNotificationRule>
 
   constructor(calls: Calls) {

@@ -13,12 +13,17 @@ import type { RequestOf } from '../calls/methods.ts'
 import type { CallOptions } from '../calls/options.ts'
 import type { BulkScheduleOptions } from './schedule-types.ts'
 import { namespaceFields, policyFields } from '../calls/call-fields.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions } from '../base/option-names.ts'
 import { elsewhere } from '../base/shape.ts'
 
 const waitMsDefault = 300_000
 
 export class OperationClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly calls: Calls
 
   constructor(calls: Calls) {

@@ -46,6 +46,7 @@ import type { BulkScheduleOptions } from './schedule-types.ts'
 import { elsewhere, flag } from '../base/shape.ts'
 import { toWirePolicy } from '../tasks/policy-change.ts'
 import { deepMaskOf, pageOf, wireEnums, wireTime } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
 import {
   changeFields,
@@ -58,6 +59,10 @@ import {
 export type BulkOptions = BulkScheduleOptions
 
 export class QueueClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly calls: Calls
 
   constructor(calls: Calls) {

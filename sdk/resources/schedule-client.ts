@@ -69,6 +69,7 @@ import {
   wireEnums,
   wireTime,
 } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
 import { bulkBound, bulkRate } from '../base/zero-limits.ts'
 import {
@@ -87,6 +88,10 @@ const inFlightMax = 1_000
 const periodPattern = /^\d{4}-\d\d(?:-\d\d)?$/
 
 export class ScheduleClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly calls: Calls
   private readonly autoBatch: boolean
   private readonly batches: ScheduleBatches

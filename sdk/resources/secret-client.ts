@@ -20,6 +20,7 @@ import type {
 } from '../generated/types.ts'
 import { ResourceCalls } from './resource-calls.ts'
 import { maskOf } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, toggle } from '../base/option-names.ts'
 import { changeFields, namespaceFields } from '../calls/call-fields.ts'
 import { credentialFields, secretCreationFields, secretRotationFields } from '../generated/names.ts'
@@ -50,6 +51,10 @@ export interface Credential extends CredentialFields {
 }
 
 export class SecretClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly resource: ResourceCalls<'WebhookSecret', WebhookSecret>
 
   constructor(calls: Calls) {
@@ -98,6 +103,10 @@ export class SecretClient {
 }
 
 export class CredentialClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly resource: ResourceCalls<'Credential', Credential>
 
   constructor(calls: Calls) {

@@ -20,6 +20,7 @@ import { estimateTaskBytes, wireTaskOf } from './task-codec.ts'
 import { newRequestId } from '../base/task-id.ts'
 import { tracedCreate, withTrace } from './task-tracing.ts'
 import { wireDuration, wireEnums } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions } from '../base/option-names.ts'
 import { namespaceFields } from '../calls/call-fields.ts'
 
@@ -117,6 +118,10 @@ const rememberedNamesMax = 10_000
  * separately.
  */
 export class GroupClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly calls: Calls
 
   constructor(calls: Calls) {

@@ -5,6 +5,7 @@ import type { Calls } from '../calls/calls.ts'
 import type { Payload } from '../base/field-codecs.ts'
 import type { CallOptions } from '../calls/options.ts'
 import { msOf, wireDuration } from '../base/wire-values.ts'
+import { ignoreArrayIndexes } from '../base/array-callbacks.ts'
 import { checkOptions, onlyNames, toggle } from '../base/option-names.ts'
 
 export interface ReportedFailure {
@@ -25,6 +26,10 @@ export interface ReportedFailure {
  * out or was cancelled.
  */
 export class ReportClient {
+  static {
+    ignoreArrayIndexes(this)
+  }
+
   private readonly calls: Calls
 
   constructor(calls: Calls) {
