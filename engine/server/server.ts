@@ -314,7 +314,8 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     const limits = { clock: node.clock, maxMs, readsTrace, proofOf: guard && proofOf }
     return requests.unbox(unary(limits, grpcPolls.limit(path, findHandler(api, path)), onError))
   }
-  const calls = new CallStreams({ clock: node.clock, methods: listStreamedMethods(api), onError })
+  const streamed = listStreamedMethods(api)
+  const calls = new CallStreams({ clock: node.clock, methods: streamed, requests, onError })
   const streams: Api['streams'] = {
     ...api.streams,
     'TaskService/StreamCalls': (call) => calls.serve(call as never, guard && proofOf(call)),

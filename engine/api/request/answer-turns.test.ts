@@ -2,13 +2,16 @@
 // can fill a node's heap, or that one stalled client holds up the others.
 
 import assert from 'node:assert/strict'
+import { EventEmitter } from 'node:events'
 import test from 'node:test'
 import { nextTurn, systemClock } from '#base/clock'
 import { SteppedClock } from '#engine/dispatch/permits/testing/stepped-clock'
 import type { SchedulerError } from '#engine/kernel/errors'
 import { messageLimits } from '#engine/kernel/load/message-budget'
+import type { MessageInputs } from '#proto'
 import { withAnswerTurns } from './answer-turns.ts'
 import { OpenRequests } from './boxed-requests.ts'
+import { CallStreams } from './call-streams.ts'
 import type { Handler } from './methods.ts'
 import { withWorkTurns } from './work-turns.ts'
 
@@ -82,6 +85,30 @@ test('ANSWER-4: unread answers make room for others, but only up to a bound', as
   assert.equal(answered.length, 2 * (3 * 8 + 1))
 })
 
+test('ANSWER-4: the later a connection freezes, the fewer answers it holds', async () => {
+  const { ask, answered, clock } = createNode()
+  for (let at = 0; at < 20; at += 1) {
+    await ask(2, () => `frozen ${at}`)
+    await clock.pass(messageLimits.slowMs)
+  }
+  await ask(1, () => 'healthy')
+  assert.equal(answered.at(-1), 'healthy')
+})
+
+test('ANSWER-5: no number of frozen connections holds up the answer of a write', async () => {
+  const { ask, answered, clock } = createNode()
+  await ask(100, String)
+  await ask(50, String, () => shared, cancel)
+  await clock.pass(10 * messageLimits.slowMs)
+  await ask(
+    1,
+    () => 'healthy',
+    () => shared,
+    cancel,
+  )
+  assert.equal(answered.at(-1), 'healthy')
+})
+
 test('ANSWER-3: reads are refused when too much waits, but writes are not', async () => {
   const { ask, answered, refused, readAll } = createNode()
   const own = () => Buffer.alloc(payloadBytes)
@@ -104,7 +131,9 @@ test('forecasts take turns, a failed one frees its turn, and a late one is refus
     return one.promise
   }
   const forecast = withWorkTurns({ [path]: work }, clock, 192 * 2 ** 20)[path] as Handler
-  const ended = Promise.allSettled([1, 2, 3].map(() => forecast({} as never, { timeoutMs: 1_000 })))
+  const ended = Promise.allSettled(
+    ['a', 'b', 'c'].map((queue) => forecast({ queue } as never, { timeoutMs: 1_000 })),
+  )
   assert.equal(running.length, 1)
   running[0]?.reject({ code: 'NO_LEADER' })
   await settle()
@@ -117,6 +146,47 @@ test('forecasts take turns, a failed one frees its turn, and a late one is refus
   assert.deepEqual(codes, ['NO_LEADER', 'OK', 'OVERLOADED'])
   void forecast({} as never, { timeoutMs: 1_000 })
   assert.equal(running.length, 3)
+})
+
+test('equal forecasts that wait share one turn, but none joins one that has begun', async () => {
+  const path = 'ScheduleService/GetForecast'
+  let count = 0
+  const work: Handler = async () => ({ number: (count += 1) })
+  const forecast = withWorkTurns({ [path]: work }, new SteppedClock(), 1)[path] as Handler
+  const asked = ['a', 'a', 'b', 'a'].map((queue) =>
+    forecast({ queue } as never, { timeoutMs: 1_000 }),
+  )
+  assert.deepEqual(
+    await Promise.all(asked),
+    [1, 2, 3, 2].map((number) => ({ number })),
+  )
+})
+
+test('a large call on a stream counts with the unary ones', async () => {
+  const requests = new OpenRequests(2 * payloadBytes)
+  const answers: MessageInputs['StreamedAnswer'][] = []
+  const grpc = Object.assign(new EventEmitter(), {
+    getPeer: () => 'a',
+    write(message: MessageInputs['StreamCallsResponse'], done?: () => void): void {
+      answers.push(...(message.answers ?? []))
+      done?.()
+    },
+  })
+  const definition = { requestDeserialize: () => ({}), responseSerialize: () => shared } as never
+  const methods = new Map([['Any', { definition, handle: async () => ({}), maxMs: 1_000 }]])
+  const streams = new CallStreams({ clock: systemClock, methods, requests, onError() {} })
+  void streams.serve(grpc as never, undefined)
+  requests.enter(payloadBytes)
+  for (const sequences of [[1, 2], [3]]) {
+    const calls = sequences.map((sequence) => ({ sequence, method: 'Any', request: shared }))
+    grpc.emit('data', { calls })
+    await settle()
+  }
+  assert.deepEqual(
+    answers.filter(({ error }) => error).map(({ sequence }) => sequence),
+    [2],
+  )
+  assert.equal(answers.length, 3)
 })
 
 test('a large gRPC request is refused while others fill the budget, but a small one is not', () => {

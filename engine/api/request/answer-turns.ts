@@ -1,6 +1,9 @@
 // Holds each large answer of the API back until it has its turn (kernel/load/message-budget.ts).
 //   ANSWER-3. The answers that wait keep a bounded amount of memory. Beyond that a read is refused,
 //       since its client can repeat it. The answer of a write is never dropped.
+//   ANSWER-5. The answers of writes, such as leases, have a budget of their own, whose reserve has
+//       no bound. They keep their memory while they wait, so holding them back behind frozen
+//       clients would save little, and would stop the workers that are healthy.
 
 import type { Clock } from '#base/clock'
 import { overloaded } from '#engine/kernel/errors'
@@ -18,12 +21,14 @@ export function withAnswerTurns(
   clock: Clock,
   heapBytes: number = readHeapBytes(),
 ): Handlers {
-  const budget = new MessageBudget(clock, heapBytes / 16, heapBytes / 8)
+  const ofReads = new MessageBudget(clock, heapBytes / 16, heapBytes / 8)
+  const ofWrites = new MessageBudget(clock, heapBytes / 16, Infinity)
   const waiting = new KeptMemory()
   const holdBack = async (answer: object, call: CallContext, isRead: boolean): Promise<object> => {
     const { peer = '', onSent, untilMs = Infinity } = call
     const bytes = measure(answer)
     if (bytes <= messageLimits.smallBytesMax || onSent === undefined) return answer
+    const budget = isRead ? ofReads : ofWrites
     const recipient = { peer, onSent }
     if (!budget.isBusy(bytes, recipient)) {
       await budget.takeTurn(bytes, recipient)

@@ -7,7 +7,7 @@
 // ones cannot wait for their turn as they do over HTTP. They are refused if too many are open.
 
 import type { handleUnaryCall, sendUnaryData, ServiceDefinition } from '@grpc/grpc-js'
-import { overloaded } from '#engine/kernel/errors'
+import { overloaded, type SchedulerError } from '#engine/kernel/errors'
 import { messageLimits } from '#engine/kernel/load/message-budget'
 import { readHeapBytes } from '#engine/kernel/memory-plan'
 
@@ -32,6 +32,18 @@ export class OpenRequests {
     this.#bytesMax = bytesMax
   }
 
+  /** Starts to count a request, or returns its refusal. Call `leave` once it has been answered. */
+  enter(bytes: number): SchedulerError | undefined {
+    if (bytes <= messageLimits.smallBytesMax) return undefined
+    if (this.#bytes > 0 && this.#bytes + bytes > this.#bytesMax) return buildRefusal()
+    this.#bytes += bytes
+    return undefined
+  }
+
+  leave(bytes: number): void {
+    if (bytes > messageLimits.smallBytesMax) this.#bytes -= bytes
+  }
+
   /**
    * Adapts a handler to boxed requests. It must read `call.request` before it returns. In place of
    * a refused request it gets an error, as it does from the decoder (bounded-requests.ts).
@@ -40,24 +52,23 @@ export class OpenRequests {
     return (call, done) => {
       const box = call.request as unknown[]
       const [request, bytes] = [box.pop() as Q, box.pop() as number]
-      const isLarge = bytes > messageLimits.smallBytesMax
-      const isRefused = isLarge && this.#bytes > 0 && this.#bytes + bytes > this.#bytesMax
-      call.request = isRefused ? (buildRefusal() as Q) : request
-      handle(call, isLarge && !isRefused ? this.#countUntilDone(bytes, done) : done)
+      const refusal = this.enter(bytes)
+      const isCounted = bytes > messageLimits.smallBytesMax && refusal === undefined
+      call.request = (refusal as Q | undefined) ?? request
+      handle(call, isCounted ? this.#leaveWhenDone(bytes, done) : done)
       call.request = box as Q
     }
   }
 
-  #countUntilDone<A>(bytes: number, done: sendUnaryData<A>): sendUnaryData<A> {
-    this.#bytes += bytes
+  #leaveWhenDone<A>(bytes: number, done: sendUnaryData<A>): sendUnaryData<A> {
     return (...result) => {
-      this.#bytes -= bytes
+      this.leave(bytes)
       done(...result)
     }
   }
 }
 
-function buildRefusal(): Error {
+function buildRefusal(): SchedulerError {
   const message = 'this node has no memory for another large request now: send fewer at a time'
   return overloaded('memory', message, 500)
 }

@@ -10,6 +10,7 @@ import type { Clock } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import { type MessageInputs, type MessageOutputs, statusObject } from '#proto'
 import { assertDecoded } from './bounded-requests.ts'
+import type { OpenRequests } from './boxed-requests.ts'
 import type { CallContext, Proof } from './context.ts'
 import type { Handler } from './methods.ts'
 import { chooseTimeoutMs, createCallContext, toRichStatus } from './status.ts'
@@ -33,6 +34,8 @@ export interface StreamedMethod {
 interface Options {
   readonly clock: Clock
   readonly methods: ReadonlyMap<string, StreamedMethod>
+  /** The streams share this bound on large requests with the unary calls. */
+  readonly requests: OpenRequests
   readonly onError: (path: string, error: unknown) => void
 }
 
@@ -110,8 +113,10 @@ class CallStream {
   }
 
   async #answer({ sequence, method: name, request: bytes, timeoutMs }: Call): Promise<void> {
-    const { clock, methods, onError } = this.#options
+    const { clock, methods, requests, onError } = this.#options
+    const refusal = requests.enter(bytes.length)
     try {
+      if (refusal !== undefined) throw refusal
       const method = methods.get(name)
       if (method === undefined) {
         throw new SchedulerError('UNIMPLEMENTED', 'method: must name a unary method of TaskService')
@@ -126,6 +131,7 @@ class CallStream {
       if (!(error instanceof SchedulerError)) onError(`/sched.v1.TaskService/${name}`, error)
       this.#unsent.push({ sequence, error: statusObject(toRichStatus(error)) })
     }
+    if (refusal === undefined) requests.leave(bytes.length)
     this.#flush()
   }
 

@@ -5,8 +5,9 @@
 //       a quarter. A client that does not read therefore holds up only itself.
 //   ANSWER-2. Small answers never wait. The limits on open calls bound their sum.
 //   ANSWER-4. An answer that is still unread after a second moves to a reserve, if that has room.
-//       Otherwise four frozen workers would fill the budget, and hold up the leases of all others.
-//       It still counts for its connection.
+//       Otherwise four frozen clients would fill the budget, and hold up all others. It still
+//       counts for its connection. The fuller the reserve, the smaller each connection's share, so
+//       that a client which freezes later takes less of it, and finally a single answer.
 //
 // Large HTTP requests wait in budgets of their own before they are read (rest/request-turns.ts).
 
@@ -137,9 +138,9 @@ export class MessageBudget {
   }
 
   #fitsConnection(bytes: number, { sendingBytes }: Connection): boolean {
-    return (
-      sendingBytes === 0 || sendingBytes + bytes <= this.#bytesMax * messageLimits.connectionShare
-    )
+    const freeShare = this.#reserveBytes > 0 ? 1 - this.#slowBytes / this.#reserveBytes : 1
+    const bytesMax = this.#bytesMax * messageLimits.connectionShare * freeShare
+    return sendingBytes === 0 || sendingBytes + bytes <= bytesMax
   }
 }
 
