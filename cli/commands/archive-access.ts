@@ -13,6 +13,7 @@ export const archiveOptions = {
   '-d, --location <location>': 'directory or s3://BUCKET/PREFIX (default: backup.location)',
   '-c, --config <file>': 'node configuration with the location and the S3 settings',
   '-i, --identity <file>': 'private age key that opens an encrypted backup',
+  '--backup-id <id>': 'scheduled backup to start from (default: the newest before the removals)',
   '--scratch <directory>': 'where the backup is unpacked (default: the temporary directory)',
 }
 
@@ -28,12 +29,12 @@ export async function withArchive(
   order: ArchiveOrder,
   use: (run: UndeleteRun) => Promise<void>,
 ): Promise<void> {
-  const { namespace, atMs, dryRun: isDryRun = false } = order
+  const { namespace, atMs, backupId, dryRun: isDryRun = false } = order
   const { clusterId: clusterName } = await call('GetClusterStatus', { omitShards: true })
   const { tools, source, identities } = await openSource(await addLocation(call, order))
   await withScratch(order, async (scratch) => {
     const say = (message: string): void => out.note(message)
-    const request = { source, identities, clusterName, atMs, scratch, say }
+    const request = { source, identities, clusterName, atMs, scratch, say, backupId }
     const moment = await tools.ArchivedMoment.open(request)
     try {
       await use({ session: { call, namespace }, moment, atMs, isDryRun, remarks: new Set() })

@@ -108,14 +108,21 @@ function assertEnvironmentNamesServer(location: string): void {
 
 /**
  * Finds the newest complete backup (BACKUP-22). If a configuration was given, only the backups of
- * its cluster count. It throws if the manifest with the latest date is damaged.
+ * its cluster count. It throws if the manifest with the latest date is damaged, or if the newest
+ * backup is in doubt (BACKUP-32).
  */
 async function findNewestBackupId(opened: Awaited<ReturnType<typeof openSource>>): Promise<string> {
   const { tools, source, config } = opened
   const clusterName = config?.cluster.name
   const all = await tools.listCandidates(source, { fromCluster: clusterName })
   const newest = all.find((one) => one.clusterName === (clusterName ?? one.clusterName))
-  if (newest !== undefined) return newest.backupId
+  if (newest !== undefined) {
+    const own = all.filter((one) => one.clusterName === newest.clusterName)
+    const howToChoose = 'Give its id as the argument, with --offline or --config'
+    const doubt = await tools.explainRivalBackup(source, own, Date.now(), howToChoose)
+    if (doubt !== undefined) throw new Error(doubt)
+    return newest.backupId
+  }
   const others = new Set(all.map((one) => one.clusterName))
   const whose = clusterName === undefined ? '' : ` of cluster ${clusterName}`
   const hint = others.size > 0 ? `; give an id to verify one of ${[...others].join(' or ')}` : ''

@@ -15,6 +15,7 @@ export { locationProblem, parseConfiguredMs } from '#engine/kernel/backup-config
 export { holdsData } from '#storage'
 export { listCandidates, readCompleteManifest } from '../restore/restore-point.ts'
 export { orderBackups } from '../restore/reverted-log.ts'
+export { explainRivalBackup } from '../restore/rival-backup.ts'
 export { ArchivedMoment, NoArchiveError } from '../undelete/archived-moment.ts'
 export { mixesKindsOfKeys } from './backup-warnings.ts'
 export { scratchConfig, verifyByRestoring } from './verify-backup.ts'

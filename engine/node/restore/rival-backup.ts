@@ -1,6 +1,7 @@
 // Finds the backup that may be newer than the one which was sorted first. A restore of the wrong
 // one would lose acknowledged tasks and repeat finished ones, so the operator has to choose.
-//   BACKUP-32. A restore without an id stops if the location does not show which backup is newest.
+//   BACKUP-32. A restore, a verification or an undelete without an id stops if the location does
+//       not show which backup is newest.
 //
 // After a revert to a disk's snapshot there are two branches of the log, and only their dates say
 // which one came last. But a wrong clock is a common reason for such a revert, and then the dates
@@ -17,7 +18,7 @@ import {
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 
-const howToChoose =
+const howToChooseInRestore =
   'Give its id to "schedd restore" as --backup-id, or to "schedctl backup restore" as the argument'
 
 /**
@@ -28,6 +29,7 @@ export async function explainRivalBackup(
   source: BackupStore,
   [newest, ...candidates]: readonly Manifest[],
   nowMs: number,
+  howToChoose: string = howToChooseInRestore,
 ): Promise<string | undefined> {
   if (newest === undefined) return undefined
   const others = candidates.filter((one) => mayShareLog(one, newest))

@@ -24,6 +24,7 @@ import { chooseBackupBefore, readIntactManifests } from '../restore/backup-chain
 import { openOfflineRaftGroup } from '../restore/offline-raft-group.ts'
 import { replayArchive } from '../restore/replay-archive.ts'
 import { computeStartAfterRevert, followsRevert, orderBackups } from '../restore/reverted-log.ts'
+import { explainRivalBackup } from '../restore/rival-backup.ts'
 import type { RemovedRecord, ScheduleCandidate, TaskCandidate } from './candidates.ts'
 import { PastSchedules, selectSchedules } from './past-schedules.ts'
 import { PastTasks } from './past-tasks.ts'
@@ -49,6 +50,8 @@ export interface MomentRequest {
   readonly identities: readonly string[] | undefined
   readonly clusterName: string
   readonly atMs: number
+  /** The scheduled backup to start from, for a location in which the newest is in doubt. */
+  readonly backupId?: string | undefined
   /** An empty directory, which the caller removes. */
   readonly scratch: string
   readonly say: (message: string) => void
@@ -275,12 +278,24 @@ const formatTime = (ms: number): string => new Date(ms).toISOString()
  * archive of a cluster that this one was restored from would not show what has run since the
  * restore.
  */
-async function chooseChain({ source, clusterName, atMs }: MomentRequest): Promise<Chain> {
+async function chooseChain(request: MomentRequest): Promise<Chain> {
+  const { source, clusterName, atMs, backupId } = request
   const own = (await readIntactManifests(source)).filter((one) => one.clusterName === clusterName)
   const earlier = own.filter(({ completedMs }) => completedMs <= atMs)
   const nowMs = systemClock.wallMs()
   const sorted = await orderBackups(source, earlier, nowMs)
-  const manifest = await chooseBackupBefore(source, sorted, atMs)
+  const scheduled = sorted.filter(({ scheduleId }) => scheduleId !== undefined)
+  const named = scheduled.find((one) => one.backupId === backupId)
+  if (backupId === undefined) {
+    const doubt = await explainRivalBackup(source, scheduled, nowMs, 'Give its id as --backup-id')
+    if (doubt !== undefined) throw new Error(doubt)
+  } else if (named === undefined) {
+    const wanted = `scheduled backup of cluster ${clusterName} from before ${formatTime(atMs)}`
+    throw new Error(
+      `${backupId} is no ${wanted}; "schedctl backup list -o wide" shows what there is`,
+    )
+  }
+  const manifest = named ?? (await chooseBackupBefore(source, sorted, atMs))
   if (manifest !== undefined) {
     const fromMs = (await followsRevert(source, manifest, own, nowMs))
       ? computeStartAfterRevert(manifest)

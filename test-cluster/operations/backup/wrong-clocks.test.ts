@@ -30,6 +30,7 @@ import { timestamp } from '#test-cluster/sim/workload/wire'
 const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 const shards = 2
+const schedctl = join(import.meta.dirname, '../../../bin/schedctl')
 /** A restore under this clock finds no date in the future that would give a fast clock away. */
 const monthsLater = { ...systemClock, wallMs: () => epochMs + 60 * dayMs }
 const idleExecutor = { inFlight: 0, room: 0, stop: async () => {}, start: () => ({ cut() {} }) }
@@ -136,13 +137,18 @@ function openLocation(t: TestContext, files: Files, lostMs: number) {
 }
 
 /** Returns the id of the backup from which an undelete at this time starts. */
-async function findUndeleteBase(t: TestContext, location: string, atMs = 0): Promise<string> {
+async function findUndeleteBase(
+  t: TestContext,
+  location: string,
+  atMs = 0,
+  backupId?: string,
+): Promise<string> {
   const source = new DirectoryStore(location)
   const clusterName = (await readIntactManifests(source))[0]?.clusterName ?? ''
   let said = ''
   const say = (message: string): void => void (said += message)
   const scratch = temporaryDirectory(t)
-  const request = { source, identities: undefined, clusterName, atMs, scratch, say }
+  const request = { source, identities: undefined, clusterName, atMs, scratch, say, backupId }
   await (await ArchivedMoment.open(request)).close()
   return /backup\/(\S+)/.exec(said)?.[1] ?? said
 }
@@ -190,7 +196,6 @@ test('a future backup leads to the latest state, even if the one after it is dam
 
 test('verify and undelete use the backup from a slow clock, which is furthest in the log', async (t) => {
   const { location, backupIds, moments } = await play(t, 1, -30 * dayMs, false)
-  const schedctl = join(import.meta.dirname, '../../../bin/schedctl')
   const args = ['backup', 'verify', '--offline', '-d', location, '-o', 'name']
   const { stdout } = await promisify(execFile)(schedctl, args)
   assert.equal(stdout.trim(), `backup/${backupIds[1]}`)
@@ -229,15 +234,19 @@ for (const { name, liveMs } of reverts) {
       assert.deepEqual(archive?.problems, [])
       for (const ms of [completeMs, endMs]) assertJustBefore(ms, lostMs)
     }
-    assert.equal(await findUndeleteBase(t, location, lostMs), backupIds.at(-1))
+    await assert.rejects(findUndeleteBase(t, location, lostMs), /is dated later.*--backup-id/)
+    assert.equal(await findUndeleteBase(t, location, lostMs, backupId), backupId)
   })
 }
 
 test('without an archive, a restore names both backups and stops (BACKUP-32)', async (t) => {
   const abandoned = await playBranch(new Map(), [dayMs, 2 * dayMs], false)
   const { files, lostMs } = await playBranch(abandoned.files, [3 * dayMs], false)
-  const { restore, backupIds } = openLocation(t, files, lostMs)
-  await assert.rejects(restore(), new RegExp(`${backupIds.at(-1)} .*${backupIds.at(-2)} `))
+  const { location, restore, backupIds } = openLocation(t, files, lostMs)
+  const namesBoth = new RegExp(`${backupIds.at(-1)} .*${backupIds.at(-2)} `)
+  await assert.rejects(restore(), namesBoth)
+  const args = ['backup', 'verify', '--offline', '-d', location]
+  await assert.rejects(promisify(execFile)(schedctl, args), namesBoth)
 })
 
 test('a restore stops if a server was reverted because its clock was fast', async (t) => {
