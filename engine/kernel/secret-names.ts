@@ -1,7 +1,8 @@
 // Tells by its name whether a header or a query parameter holds a secret. Exports and callbacks hide
 // only those, because their readers need the other values. Viewers get none (redaction.ts).
 
-const secretPart = /authorization|cookie|token|secret|password|api-?key/i
+const secretPart =
+  /authorization|cookie|token|secret|pass(?:word|wd|phrase|code)|(?:api|access|private)[-_.]?key/i
 /** These short words also occur inside harmless ones, such as `keyword`, `design` and `author`. */
 const secretWord = /(?:key|sig|code)s?(?![a-z])|signature|(?<![a-z])(?:auth|jwt|pwd|sign)(?![a-z])/
 

@@ -65,11 +65,11 @@ test('secrets reach the request that they are for, and callers that may edit the
 })
 
 test('a receiver sees a short key or code in a URL, but no long one', () => {
-  const url = `https://a.test/?zip_code=10115&key=order-7&apiKey=k1&auth_code=7&code=${'x'.repeat(40)}`
+  const url = `https://a.test/?zip_code=10115&key=order-7&apiKey=k1&api_key=k2&passcode=8&auth_code=7&code=${'x'.repeat(40)}`
   const view = { shard: 1, clockMs: 0, full: true, isForReceiver: true }
   assert.equal(
     taskToWire(taskWith({ webhook: { url } }), view).target?.webhook?.url,
-    'https://a.test/?zip_code=10115&key=order-7&apiKey=(hidden)&auth_code=(hidden)&code=(hidden)',
+    'https://a.test/?zip_code=10115&key=order-7&apiKey=(hidden)&api_key=(hidden)&passcode=(hidden)&auth_code=(hidden)&code=(hidden)',
   )
 })
 

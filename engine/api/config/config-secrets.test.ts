@@ -48,7 +48,16 @@ const calling = (url: string, event = 'FAILED') => ({
 })
 
 test('names that look secret are hidden, in forms that no release can store', () => {
-  const secret = ['token', 'x-functions-key', 'apikey', 'accessKeyId', 'sig', 'code', 'X-Signature']
+  const secret = [
+    'token',
+    'x-functions-key',
+    'apikey',
+    'accessKeyId',
+    'sig',
+    'code',
+    'X-Signature',
+    'passwd',
+  ]
   for (const name of [...secret, 'keyword', 'design', 'author', 'accept-encoding']) {
     const webhook = { url: `https://a.test/?${name}=s3cret`, headers: { [name]: 's3cret' } }
     const hidden = withoutSecrets({ webhook })
