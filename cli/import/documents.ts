@@ -106,13 +106,16 @@ export function labelEntry(item: unknown, keys: readonly string[], at: number): 
 
 /** Some tools print numbers as strings. */
 export const integer = z
-  .union([
-    z.number(),
-    z
-      .string()
-      .regex(/^-?\d+$/)
-      .transform(Number),
-  ])
+  .union(
+    [
+      z.number(),
+      z
+        .string()
+        .regex(/^-?\d+$/, 'must be a whole number')
+        .transform(Number),
+    ],
+    'must be a whole number',
+  )
   .pipe(z.int())
 export const count = integer.pipe(z.int().min(0))
 

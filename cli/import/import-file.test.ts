@@ -510,3 +510,10 @@ test('an end without a time of day includes that day, with a note', () => {
     /next: Fri 2027-01-01 12:00, Sat 2027-01-02 12:00\n[^]*runs through 2027-01-02/,
   )
 })
+
+test('a count that is no number is refused with its cause', () => {
+  for (const limit of ['n/a', true]) {
+    const { text } = importedOne('bullmq', { key: 'a', name: 'a', every: 60_000, limit })
+    assert.match(text, /limit: must be a whole number/)
+  }
+})

@@ -100,6 +100,15 @@ test("a new machine gets the environment and its CAs, but not the old node's ide
   assert.equal(machine.read('environment'), 'OWN=1')
 })
 
+test('a file whose time a YAML tool has spelled in its own way is still whole', (t) => {
+  const { build, path } = setUp(t)
+  const writtenTime = '2027-01-09T10:00:00.000Z'
+  writeRecoveryFile(out, path, { ...build(), writtenTime })
+  const text = fs.readFileSync(path, 'utf8')
+  fs.writeFileSync(path, text.replace(writtenTime, '2027-01-09 11:00:00+01:00'))
+  assert.equal(readRecoveryFile(path).writtenTime, writtenTime)
+})
+
 test('--identity takes a recovery file as well as a file of age-keygen', (t) => {
   const { build, path } = setUp(t)
   const keys = ['AGE-SECRET-KEY-1A', 'AGE-SECRET-KEY-1B']

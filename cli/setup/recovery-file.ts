@@ -31,7 +31,8 @@ const heading = [
 // The field `end` comes last, so that a truncated copy is refused.
 const recoverySchema = z.object({
   recoveryFormat: z.literal(1),
-  writtenTime: z.iso.datetime(),
+  // A YAML tool that rewrites the file may spell the time with a space and an offset.
+  writtenTime: z.coerce.date().transform((time) => time.toISOString()),
   settings: z.looseObject({ cluster: z.looseObject({ name: z.string() }) }),
   backupIdentities: z.array(z.string()),
   files: z
