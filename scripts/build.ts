@@ -67,7 +67,7 @@ export function libraryBuildSteps(chosen: readonly Library[]): Step[] {
   ]
 }
 
-/** Turns the compiled modules into the npm packages of these libraries, which include the client. */
+/** Turns the compiled modules into npm packages. The client must be among the libraries. */
 function assemblySteps(chosen: readonly Library[]): Step[] {
   return [
     step('the libraries as CommonJS', () => writeCommonJs(compiledImports())),
