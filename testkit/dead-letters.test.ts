@@ -241,39 +241,66 @@ test("a failed child expires once its parent's rerun has done its work, and only
   assert.deepEqual(await count(), {})
 })
 
-for (const after of [['a'], []]) {
-  test(`a settled parent can start a removed child again, after [${after.join()}]`, async (t) => {
-    const { schedd, client, clock, charge, provider } = await startShop(t)
-    t.mock.method(process, 'emitWarning', () => {})
-    const a = charge.with('a', { name: 'a' })
-    // This says what b waits for in each run. A run without a plan starts nothing.
-    const plans = [undefined, ['a'], undefined, after]
-    const report = job('report', {
-      async run(_: void, { start }) {
-        const plan = plans.shift()
-        if (plan) await start(all([a, charge.with('b', { name: 'b', after: plan })]))
-        if (plans.length === 2) throw new NonRetryableError('broken')
-      },
-    })
-    await schedd.work(application({ name: 'reports', jobs: [report] }), quiet)
-    const original = await report.enqueue()
-    await clock.advance('1h')
-    const handle = await original.runAgain()
-    await clock.advance('1h')
-    const children = await Array.fromAsync(handle.children())
-    const findId = (attemptCount: number): string =>
-      children.find((child) => child.attemptCount === attemptCount)?.taskId ?? ''
-    await original.runAgain({ force: true })
-    await clock.advance('9d')
-    await client.deleteTask(findId(0))
-    provider.isDown = false
-    await handle.retry({ force: true })
-    await clock.advance('1h')
-    await client.retryTask(findId(1), { force: true })
-    await clock.advance('1h')
-    assert.deepEqual(provider.charged.sort(), ['a', 'b'])
+test('a settled parent whose children have expired never runs again', async (t) => {
+  const { schedd, client, clock } = await startShop(t)
+  t.mock.method(process, 'emitWarning', () => {})
+  const paid: string[] = []
+  let failuresLeft = 1
+  const pay = job('pay', {
+    run(customer: string) {
+      if (customer === 'ada' && failuresLeft-- > 0) throw new NonRetryableError('declined')
+      paid.push(customer)
+    },
   })
-}
+  const outbox = [[], ['ada', 'bob']]
+  const sweep = job('sweep', {
+    async run(_: void, { start }) {
+      const names = outbox.shift() ?? []
+      if (names.length > 0) await start(all(names.map((name) => pay.with(name))))
+    },
+  })
+  await schedd.work(application({ name: 'payments', jobs: [pay, sweep] }), quiet)
+  const original = await sweep.enqueue()
+  await clock.advance('1h')
+  const handle = await original.runAgain()
+  await clock.advance('1h')
+  await original.runAgain({ force: true })
+  await clock.advance('10d')
+  const [ada, ...others] = await Array.fromAsync(handle.children())
+  assert.deepEqual([ada?.state, others], ['FAILED', []])
+
+  const refusal = { code: 'GROUP_REFUSED', message: /create a new task/ }
+  await assert.rejects(handle.retry({ force: true }), refusal)
+  await assert.rejects(client.call('RunTask', { taskId: handle.id }), refusal)
+  await client.retryTask(ada?.taskId ?? '', { force: true })
+  await clock.advance('1h')
+  assert.equal((await client.getTask(handle.id)).state, 'FAILED')
+  assert.deepEqual(paid, ['bob', 'ada'])
+})
+
+test("a failed parent and its children expire by a user's retention, although a later copy has failed", async (t) => {
+  const { schedd, client, clock, charge, provider, count } = await startShop(t)
+  t.mock.method(process, 'emitWarning', () => {})
+  let runCount = 0
+  const report = job('report', {
+    queue: 'billing',
+    async run(_: void, { start }) {
+      if (runCount++ === 0) return
+      await start(charge.with('ada'))
+      throw new NonRetryableError('broken')
+    },
+  })
+  await schedd.work(application({ name: 'reports', jobs: [report] }), quiet)
+  await client.queues.update('billing', { retention: { maxAgeMs: 2 * dayMs } })
+  provider.isDown = false
+  const handle = await report.enqueue()
+  for (const _ of [1, 2]) {
+    await clock.advance('1h')
+    await handle.runAgain({ force: true })
+  }
+  await clock.advance('5d')
+  assert.deepEqual(await count(), {})
+})
 
 test('running a parent again leaves a child whose dead letter was cancelled', async (t) => {
   const { client, clock, bill, provider } = await startShop(t)

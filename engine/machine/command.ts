@@ -746,6 +746,7 @@ export type GroupFault =
   | 'STILL_FAILING'
   | 'STILL_NEEDED'
   | 'INCOMPLETE'
+  | 'CHILDREN_REMOVED'
 
 /**
  * The result of one command. `version` is the record's version after it (0 if there is no record);

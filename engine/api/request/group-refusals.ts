@@ -23,6 +23,10 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
   ],
   STILL_NEEDED: ['is still needed'],
   INCOMPLETE: ['needs records of its group that have been removed; only the archive has them'],
+  CHILDREN_REMOVED: [
+    'cannot continue, because a copy has taken over its work and its finished children have ' +
+      'expired since; redrive the children that are left, or create a new task to repeat it all',
+  ],
   TOO_MANY_EDGES: [
     `makes more than ${limits.edgesPerParentMax} dependencies among these siblings; ` +
       'let a handler start the tasks that follow it',

@@ -3,7 +3,9 @@
 // siblings that run after it.
 //   GROUP-4. A task's record is kept while an ancestor is unfinished or FAILED, while a successor
 //       may still read its result, and while the task or an ancestor has unfinished children.
-//       A settled ancestor keeps it only until its own retention ends.
+//       A FAILED ancestor keeps it only until its own retention ends.
+//   GROUP-12. A FAILED task never runs again once one of its children has been removed. Its handler
+//       would start that child anew, and its tally would count the child twice.
 
 import { groupBarrierOf } from '../records/family-records.ts'
 import type { TaskRecord } from '../records/records.ts'
@@ -70,15 +72,15 @@ export function mayStillRun(task: TaskRecord): boolean {
 }
 
 /**
- * A failed parent that a rerun has settled outlasts its retention until its children are gone
+ * A failed parent that a copy has superseded outlasts its retention until its children are gone
  * (`keepForChildren`). If it still kept them too, none of them would ever be removed.
  */
 function staysOnlyForChildren(task: TaskRecord): boolean {
-  return isSettledLetter(task) && isParked(task)
+  return task.state === 'FAILED' && isParked(task)
 }
 
-export function isSettledLetter({ state, extra }: TaskRecord): boolean {
-  return state === 'FAILED' && extra?.lineage?.settledBy !== undefined
+export function hasLostChildren({ extra }: TaskRecord): boolean {
+  return extra?.family?.hasLostChildren === true
 }
 
 function hasUnfinishedChildren({ extra }: TaskRecord): boolean {

@@ -12,7 +12,7 @@
 //       That also holds for a retry, and for an awaited task that was redriven.
 
 import { defined } from '#base/assert'
-import { readChild, hasCancelledAncestor, parentOf } from './ancestors.ts'
+import { readChild, hasCancelledAncestor, hasLostChildren, parentOf } from './ancestors.ts'
 import {
   type Barrier,
   barrierOf,
@@ -29,6 +29,7 @@ import { describeFailedWait, withFirstError } from './failure-notes.ts'
 import { exclusiveKeyOf, findLiveReservation, reserve } from '../tasks/idempotency.ts'
 import { isRuleActive } from '../level.ts'
 import { computeDueMsAfterEdit, markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
+import { isParked } from '../tasks/task-rules.ts'
 import type { EndReason, TaskRecord } from '../records/records.ts'
 import { rejoinSchedule } from '../schedules/run-slots.ts'
 import {
@@ -105,6 +106,7 @@ function waitAgain(state: State, waiter: TaskRecord): void {
  * out is not revived: it may be too late to run it, so a client has to decide.
  */
 function isRevivable(state: State, waiter: TaskRecord): boolean {
+  if (hasLostChildren(waiter)) return false
   if (isRuleActive(state, 'timeoutsNeedOwnRedrive')) return waiter.endReason === 'DEPENDENCY_FAILED'
   return hasFailedWaiting(waiter)
 }
@@ -116,14 +118,9 @@ function forEachWaiter(
 ): void {
   const link = task.extra?.family?.link
   if (link === undefined) return
-  // A settled parent lets its children go, and starts them again if its redrive is forced. A key
-  // may then be listed twice, or name a new child that does not wait for this task.
-  const mayBeStale = isRuleActive(state, 'deadLettersStay')
-  for (const key of mayBeStale ? new Set(link.followers) : link.followers) {
+  for (const key of link.followers) {
     const successor = readChild(state.tasks, key, link.parentNumber)
-    if (successor === undefined) continue
-    if (!mayBeStale || successor.extra?.family?.link?.after.includes(link.name))
-      visit(successor, 'before')
+    if (successor !== undefined) visit(successor, 'before')
   }
   const parent = parentOf(state.tasks, task)
   if (parent !== undefined) visit(parent, link.stage)
@@ -240,6 +237,8 @@ export function markRedriven(state: State, task: TaskRecord): void {
   task.endedAtMs = 0
   task.endReason = 'NONE'
   removeExtra(task, 'snoozeKind')
+  // Its next end begins a new retention, during which it keeps its children again.
+  if (isParked(task)) addFamily(task, { keptUntilMs: 0 })
   const redriveCount = (task.extra?.redriveCount ?? 0) + 1
   addExtra(task, { redriveCount, attemptsBefore: task.attemptCount, endNote: '' })
   const stage = stageOf(task)

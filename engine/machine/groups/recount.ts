@@ -3,7 +3,7 @@
 // that no record was removed while it was still needed (GROUP-4). It keeps a few numbers for each
 // tally, and nothing for an individual child.
 
-import { isSettledLetter, mayStillRun } from './ancestors.ts'
+import { hasLostChildren, mayStillRun } from './ancestors.ts'
 import {
   toTallyColumn,
   groupBarrierOf,
@@ -55,7 +55,7 @@ export class TallyRecount {
     const follows = stage === 'before' && groupBarrierOf(extra.family) === undefined
     const name = follows ? `${extra.family.link?.parentNumber} ${key}` : `${number} ${stage}`
     const needed: Waiter['kept'] = follows ? ['unfinished', 'completed'] : columns
-    const keepsAll = mayStillRun(task) && !isSettledLetter(task)
+    const keepsAll = mayStillRun(task) && !hasLostChildren(task)
     this.#waiters.set(name, { key, stored, kept: keepsAll ? needed : ['unfinished'] })
   }
 

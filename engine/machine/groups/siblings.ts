@@ -3,7 +3,7 @@
 //   GROUP-8. Every stored child can be reached from its parent's `lastChild`. A dead letter may
 //       outlive its siblings and then be redriven, and a cancel of its parent must still find it.
 
-import { readChild, parentOf } from './ancestors.ts'
+import { hasLostChildren, readChild, parentOf } from './ancestors.ts'
 import type { Link } from '../records/family-records.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
@@ -26,6 +26,9 @@ export function unlinkChild(state: State, task: TaskRecord): void {
   countRemoval(state, task, 1)
   const parent = parentOf(state.tasks, task)
   if (parent === undefined) return
+  const isFirstLoss = parent.state === 'FAILED' && !hasLostChildren(parent)
+  if (isFirstLoss && isRuleActive(state, 'deadLettersStay'))
+    amendFamily(state, parent, { hasLostChildren: true })
   const { previous, next } = link
   amendLink(state, previous, parent.number, { next })
   if (next !== undefined) amendLink(state, next, parent.number, { previous })

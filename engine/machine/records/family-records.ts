@@ -49,6 +49,8 @@ export interface Family {
   readonly called?: Barrier | undefined
   /** The keys of the predecessors that are parked because this task failed (parked-records.ts). */
   readonly parkedKeys?: readonly string[] | undefined
+  /** True if a child was removed while the task was FAILED. It then never runs again (GROUP-12). */
+  readonly hasLostChildren?: boolean | undefined
 }
 
 export interface OpenGroup {

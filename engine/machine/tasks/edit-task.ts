@@ -21,6 +21,7 @@ import {
   findPreviousOutcome,
   notFound,
   refuseIfAncestorCancelled,
+  refuseIfChildrenAreLost,
   refuseIfTooLateForNewKey,
   refuseIfVersionDiffers,
   withInFlightAttempt,
@@ -85,7 +86,8 @@ export function runTask(state: State, command: RunTask): Outcome {
   const refused = hasFailedWaiting(task)
     ? (findPreviousOutcome(task, hash) ??
       refuseIfVersionDiffers(task, expectedVersion) ??
-      refuseIfAncestorCancelled(state, task))
+      refuseIfAncestorCancelled(state, task) ??
+      refuseIfChildrenAreLost(task))
     : checkWritePreconditions(task, command)
   if (refused !== undefined) return refused
   if (hasFailedWaiting(task)) {

@@ -21,6 +21,7 @@ import {
   findPreviousOutcome,
   notFound,
   refuseIfAncestorCancelled,
+  refuseIfChildrenAreLost,
   refuseIfDedupeKeyTaken,
   refuseIfTooLateForNewKey,
   refuseIfVersionDiffers,
@@ -43,6 +44,7 @@ export function retryTask(state: State, command: RetryTask): Outcome {
     refuseIfVersionDiffers(task, command.expectedVersion) ??
     refuseIfDedupeKeyTaken(state, task) ??
     refuseIfAncestorCancelled(state, task) ??
+    refuseIfChildrenAreLost(task) ??
     refuseIfTooManyWait(state, task) ??
     refuseIfTooLateForNewKey(task, command) ??
     refuseIfStepsConflict(task, command) ??

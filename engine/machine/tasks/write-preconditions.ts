@@ -3,7 +3,7 @@
 // happened since.
 
 import { compareBytes } from '#base/order'
-import { hasCancelledAncestor, findRemovalBlocker } from '../groups/ancestors.ts'
+import { hasCancelledAncestor, findRemovalBlocker, hasLostChildren } from '../groups/ancestors.ts'
 import type { ConditionalWrite, Outcome, RetryTask, UpdateTask } from '../command.ts'
 import {
   exclusiveKeyOf,
@@ -54,6 +54,11 @@ export function refuseIfAncestorCancelled(state: State, task: TaskRecord): Outco
   const isSwept = task.extra?.family?.sweep !== undefined
   if (!isSwept && !hasCancelledAncestor(state.tasks, task)) return undefined
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'CANCELLED_ABOVE' }
+}
+
+export function refuseIfChildrenAreLost(task: TaskRecord): Outcome | undefined {
+  if (!hasLostChildren(task)) return undefined
+  return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'CHILDREN_REMOVED' }
 }
 
 /**

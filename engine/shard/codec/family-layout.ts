@@ -54,7 +54,7 @@ const link = recordLayout<Link>(10, {
 
 const openGroup = recordLayout<OpenGroup>(2, { key: text, token: number })
 
-export const family = recordLayout<Family>(11, {
+export const family = recordLayout<Family>(12, {
   link: orNone(link),
   before: orNone(barrier),
   started: orNone(barrier),
@@ -66,6 +66,7 @@ export const family = recordLayout<Family>(11, {
   openGroups: optional(listOf(openGroup), { since: 11 }),
   called: optional(barrier, { since: 14 }),
   parkedKeys: optional(listOf(text), { since: 17 }),
+  hasLostChildren: optional(flag, { since: 17 }),
 })
 
 export const newChild = layout<NewChild>({

@@ -50,6 +50,7 @@ export const family: fc.Arbitrary<Family> = complete({
   sweep: orUndefined(record({ next: text, dueMs: natural })),
   keptUntilMs: natural,
   parkedKeys: maybe(list(text)),
+  hasLostChildren: maybe(fc.constant(true)),
   isInDoubt: fc.boolean(),
   called: maybe(barrier),
   openGroups: maybe(list(record({ key: text, token: natural }))),
