@@ -345,27 +345,29 @@ test('CALLBACK-3: a failed failure handler does not outlive the success of its j
   assert.deepEqual(suspended, ['unpaid'])
 })
 
-test('CALLBACK-3: nor does the dead letter that such a handler has started', async (t) => {
-  const { schedd, clock, charge, provider, redriveAll } = await startShop(t)
-  let isDeclined = true
-  const dun = job('dun', {
-    run(_customer: string) {
-      if (isDeclined) throw new NonRetryableError('declined')
-    },
-    onFailure: (customer, _, { start }) => start(all([charge.with(`${customer}'s late fee`)])),
+for (const wait of ['2d', '20d'] as const) {
+  test(`CALLBACK-3: nor does the dead letter that such a handler has started, after ${wait}`, async (t) => {
+    const { schedd, clock, charge, provider, redriveAll } = await startShop(t)
+    let isDeclined = true
+    const dun = job('dun', {
+      run(_customer: string) {
+        if (isDeclined) throw new NonRetryableError('declined')
+      },
+      onFailure: (customer, _, { start }) => start(all([charge.with(`${customer}'s late fee`)])),
+    })
+    await schedd.work(application({ name: 'dunning', jobs: [dun] }), quiet)
+    const handle = await dun.enqueue('ada')
+    await clock.advance('1h')
+    isDeclined = false
+    await handle.retry()
+    await dun.enqueue('bob', { in: '1d' })
+    await clock.advance('1h')
+    isDeclined = true
+    await clock.advance(wait)
+    await redriveAll()
+    assert.deepEqual([...new Set(provider.charged)], ["bob's late fee"])
   })
-  await schedd.work(application({ name: 'dunning', jobs: [dun] }), quiet)
-  const handle = await dun.enqueue('ada')
-  await clock.advance('1h')
-  isDeclined = false
-  await handle.retry()
-  await dun.enqueue('bob', { in: '1d' })
-  await clock.advance('1h')
-  isDeclined = true
-  await clock.advance('20d')
-  await redriveAll()
-  assert.deepEqual([...new Set(provider.charged)], ["bob's late fee"])
-})
+}
 
 test("a quota's refusal names the dead letters that fill it", async (t) => {
   const { client, clock, charge } = await startShop(t)

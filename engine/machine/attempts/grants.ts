@@ -11,7 +11,7 @@ import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from '../command.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { failIfInDoubt, noteIfSleptThroughLostPeriod } from '../tasks/lost-period.ts'
-import { cancelIfFailureIsOver } from '../tasks/outdated-failures.ts'
+import { cancelIfFailureIsOver, cancelOutdatedHandlerAbove } from '../tasks/outdated-failures.ts'
 import { isBlockedByOrder } from '../ordering/ordering-rules.ts'
 import type { SessionRecord, TaskRecord } from '../records/records.ts'
 import { findLiveSession } from './sessions.ts'
@@ -49,6 +49,7 @@ function tryGrant(
 ): boolean {
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, state.clockMs)) return false
+  cancelOutdatedHandlerAbove(state, task)
   if (cancelIfAncestorCancelled(state, task)) return false
   if (cancelIfFailureIsOver(state, task)) return false
   if (failIfInDoubt(state, task)) return false

@@ -8,6 +8,7 @@
 // Other callbacks report an event, and are delivered whatever has happened since.
 
 import { isKnownDone } from '../attempts/late-success.ts'
+import { ancestorsOf } from '../groups/ancestors.ts'
 import { cancelDescendants } from '../groups/begin-sweep.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
@@ -35,13 +36,26 @@ export function cancelOutdatedHandlers(state: State, job: TaskRecord): void {
   const callbacks = listCallbacksOfEnd(state, job, 'MISSED', redriveCount)
   for (let count = Math.max(0, redriveCount - failuresMax); count <= redriveCount; count += 1)
     callbacks.push(...listCallbacksOfEnd(state, job, 'DEAD_LETTER', count))
-  for (const callback of callbacks) {
-    if (isWaiting(callback)) cancelIfFailureIsOver(state, callback)
-    // The handler may have failed because its children did, and those would outlive it in turn.
-    else if (callback.state === 'FAILED' && cancelIfFailureIsOver(state, callback))
-      cancelDescendants(state, callback)
-  }
+  for (const callback of callbacks) cancelIfOutdated(state, callback)
   state.expiriesLeft -= callbacks.length
+}
+
+/**
+ * A handler may leave its work to a child, so a redriven child is checked like the handler itself.
+ * This cancels an outdated handler above the task, and the task then ends as its descendant.
+ */
+export function cancelOutdatedHandlerAbove(state: State, task: TaskRecord): void {
+  if (!task.extra?.redriveCount || !isRuleActive(state, 'deadLettersStay')) return
+  const root = ancestorsOf(state.tasks, task).at(-1)
+  if (root !== undefined) cancelIfOutdated(state, root)
+}
+
+/** Cancels a handler that waits or has failed, with the jobs that it has started. */
+function cancelIfOutdated(state: State, callback: TaskRecord): void {
+  if (isWaiting(callback)) cancelIfFailureIsOver(state, callback)
+  // The handler may have failed because its children did, and those would outlive it in turn.
+  else if (callback.state === 'FAILED' && cancelIfFailureIsOver(state, callback))
+    cancelDescendants(state, callback)
 }
 
 /** Cancels the callback to a failure handler if its failure is over. Returns whether it did. */
