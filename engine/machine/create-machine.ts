@@ -101,6 +101,10 @@ class ShardMachine implements OwnedMachine {
     return this.#state.sessions.byId
   }
 
+  get restoredAtMs(): number | undefined {
+    return this.#state.lostPeriod?.untilMs
+  }
+
   get stampedFrom(): number | undefined {
     return this.#state.stampedFrom
   }

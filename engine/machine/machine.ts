@@ -131,6 +131,8 @@ export interface Machine {
    */
   readonly level: number
   readonly stampedFrom: ShardMeta['stampedFrom']
+  /** When the shard first ran after its last restore, or undefined if it was never restored. */
+  readonly restoredAtMs: number | undefined
   readonly taskCount: number
   /**
    * True if the shard was restored from a backup and its clock has not advanced since. The next

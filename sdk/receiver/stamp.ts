@@ -3,9 +3,10 @@
 //   RECEIVER-15. A delivery counts as a new task only if its stamp and the stored one have the same
 //       generation and differ in their creation. In every other case it counts as a repeat.
 //
-// The generation grows with each restore. A restored cluster has forgotten the tasks of its lost
-// period, so applications and groups create those again, and their work must not be done twice. A
-// task has no stamp if its id can only return as a repeat, like that of a schedule's run.
+// Each cluster and each restore has its own generation. A restored cluster has forgotten the tasks
+// of its lost period, and another cluster never knew them, so applications and groups create those
+// again, and their work must not be done twice. A task has no stamp if its id can only return as a
+// repeat, like that of a schedule's run.
 
 import { parseStoredStamp } from './answer.ts'
 import { getHeader, type HeaderSource } from './headers.ts'

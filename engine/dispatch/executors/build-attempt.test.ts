@@ -192,17 +192,39 @@ test('a message with new content gets a stamp of its own (CONTENT-2)', () => {
 
 const requests = [{ hash: 35, version: 1, attempt: 0 }]
 
-test('a webhook is stamped by its creating request and by the restores so far (RECEIVER-15)', () => {
-  const { lease } = buildTask({})
+test('a webhook is stamped by its creating request (RECEIVER-15)', () => {
   const changes = [
     { requests },
     { requests, createdAtMs: 8, number: 2 },
-    { requests, lease: { ...lease, token: 2 ** 32 + 7 } },
     { requests, extra: { creationHash: 36 } },
     { requests: [{ hash: 35, version: 2, attempt: 0 }] },
   ] as Partial<TaskRecord>[]
   const stamps = changes.map((one) => buildWebhook({}, one)).map((one) => one.webhook && one.stamp)
-  assert.deepEqual(stamps, ['0:z', '0:z', '1:z', '0:10', undefined])
+  assert.deepEqual(
+    stamps.map((stamp) => stamp?.replace(/^\d{1,16}:/, '')),
+    ['z', 'z', '10', undefined],
+  )
+})
+
+test('each cluster, restore and forced recovery has its own generation (RECEIVER-15)', () => {
+  const plain = buildTask({ webhook: { url: 'https://receiver.example/', method: 1, headers: {} } })
+  const cluster = { clusterName: 'prod', createdMs: 1 }
+  const stamp = (token: number, facts: object): string | undefined => {
+    const task = { ...plain, requests, lease: { ...plain.lease, token } } as TaskRecord
+    const context = { shard: 1, cluster, ...facts }
+    const attempt = buildAttempt(task, splitSpec(task.definition.spec), context)
+    return typeof attempt === 'object' && attempt.webhook ? attempt.stamp : undefined
+  }
+  const stamps = [
+    stamp(7, {}),
+    stamp(7, { cluster: { ...cluster, clusterName: 'next' } }),
+    stamp(7, { cluster: { ...cluster, createdMs: 2 } }),
+    stamp(2 ** 32, {}),
+    stamp(2 ** 32, { restoredAtMs: 5 }),
+    stamp(2 ** 32, { restoredAtMs: 6 }),
+  ]
+  assert.equal(new Set(stamps).size, stamps.length)
+  assert.equal(stamp(8, {}), stamps[0])
 })
 
 test('a webhook that may repeat an earlier record has no stamp (RECEIVER-15)', () => {

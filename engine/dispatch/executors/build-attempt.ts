@@ -7,6 +7,7 @@ import { isStaleConnection } from '#engine/delivery/failures'
 import type { LeaseDeadline } from '#engine/delivery/lease-deadline'
 import { type AttemptRules, mayEndUnanswered } from '#engine/delivery/retry-rules'
 import { buildStoredRequest } from '#engine/delivery/webhook/stored-request'
+import { hash53 } from '#engine/kernel/hash'
 import { decodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
 import { readWebhookTarget, type SpecParts } from '#engine/shard/codec/spec-parts'
 import { resolvePayload } from '#engine/shard/task-output'
@@ -22,9 +23,17 @@ import {
   type TaskRecord,
 } from '#machine'
 
+/** No two clusters have both in common, unless they were restored from the same backup. */
+export interface ClusterIdentity {
+  readonly clusterName: string
+  readonly createdMs: number
+}
+
 interface AttemptContext {
   readonly shard: number
   readonly stampedFrom?: ShardMeta['stampedFrom']
+  readonly cluster?: ClusterIdentity | undefined
+  readonly restoredAtMs?: number | undefined
   readonly rules?: AttemptRules
   readonly trust?: LeaseDeadline
   /** Trace headers to send instead of the trace context that is stored with the task. */
@@ -70,7 +79,7 @@ export function buildAttempt(
         hasTimeForRetry(task, lease.deadlineMs) &&
         !(context.rules && mayEndUnanswered(context.rules)),
       needsNewConnection: task.attempts.some(isStaleConnection),
-      stamp: buildWebhookStamp(task, lease.token),
+      stamp: buildWebhookStamp(task, lease.token, context),
       webhook: buildStoredRequest(target, { body, contentType, trace }),
     })
   }
@@ -109,7 +118,11 @@ const generatedKey = /\/(?:t-|[do]-[0-9a-f]{26}@)[0-9a-f]{32}$/
  * Builds the stamp by which a receiver tells a task from an earlier one with its id (RECEIVER-15).
  * It names the creating request, so a repeat of that request gets the same stamp however late it is.
  */
-function buildWebhookStamp(task: TaskRecord, token: number): string | undefined {
+function buildWebhookStamp(
+  task: TaskRecord,
+  token: number,
+  context: AttemptContext,
+): string | undefined {
   const hash = findCreationHash(task)
   // The id of a run, a callback or a copy names its cause, so it returns only as a repeat.
   if (hash === undefined) return undefined
@@ -118,7 +131,17 @@ function buildWebhookStamp(task: TaskRecord, token: number): string | undefined 
   // This task has replaced one whose answer a proxy may have lost. Like an update, that must not
   // have the work done again unless the client renews the key (CONTENT-1).
   if (task.extra?.revision?.hasLostAttempts === true) return undefined
-  return `${Math.floor(token / tokensPerGeneration)}:${hash.toString(36)}`
+  return `${computeGeneration(token, context)}:${hash.toString(36)}`
+}
+
+/**
+ * Names a history in which no task was lost. Only there does a new request mean new work. An
+ * application that moves to another cluster creates its tasks again, and so it does after each
+ * restore, even if that uses the same backup and name as the restore before.
+ */
+function computeGeneration(token: number, { cluster, restoredAtMs }: AttemptContext): number {
+  const raiseCount = Math.floor(token / tokensPerGeneration)
+  return hash53(`${cluster?.clusterName} ${cluster?.createdMs} ${restoredAtMs} ${raiseCount}`)
 }
 
 /** Formats the outcomes of the tasks that a task waited for as an RFC 8941 dictionary. */

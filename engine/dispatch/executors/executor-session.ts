@@ -31,7 +31,7 @@ import {
   type ShardMeta,
   type TaskRecord,
 } from '#machine'
-import { buildAttempt } from './build-attempt.ts'
+import { buildAttempt, type ClusterIdentity } from './build-attempt.ts'
 import { defaultRules, buildAttemptRules, snoozeIfUnsent } from './retry-policy.ts'
 
 /** While leases are held, the shard's replicated clock lags by this much at most (LEADER-4). */
@@ -44,7 +44,9 @@ export const resultBytesPerEntryMax: number = 1 << 20
 const resultBytes = 64
 
 /** An executor may have no replica of the shard, so it learns these with each grant. */
-type ShardFacts = Pick<ShardMeta, 'clockMs' | 'stampedFrom'>
+interface ShardFacts extends Pick<ShardMeta, 'clockMs' | 'stampedFrom'> {
+  readonly restoredAtMs?: number | undefined
+}
 
 interface Running {
   /** The fencing token; all tasks of one grant share it. */
@@ -110,6 +112,7 @@ interface ExecutorSessionOptions {
   /** The connection limits per host. If this is absent, the executor's default applies. */
   readonly connections?: HostConnections
   readonly tracer?: TaskTracer | undefined
+  readonly cluster?: () => ClusterIdentity | undefined
 }
 
 export class ExecutorSession {
@@ -240,14 +243,16 @@ export class ExecutorSession {
    * Builds the attempt, or returns an error message. It never throws, because an unreadable
    * definition must fail only its own task and not the node.
    */
-  private tryBuildAttempt(task: TaskRecord, { stampedFrom }: ShardFacts): PreparedAttempt | string {
+  private tryBuildAttempt(task: TaskRecord, shard: ShardFacts): PreparedAttempt | string {
     try {
       const { spec } = task.definition
       const parts = splitSpec(spec)
       const trace = this.options.tracer?.headersOf(task)
       const trust = this.trust.lease()
       const rules = parts.hasRetryPolicy ? buildAttemptRules(decodeSpec(spec)) : defaultRules
-      const context = { shard: this.group, rules, trust, trace, stampedFrom }
+      const { stampedFrom, restoredAtMs } = shard
+      const cluster = this.options.cluster?.()
+      const context = { shard: this.group, rules, trust, trace, stampedFrom, restoredAtMs, cluster }
       const attempt = buildAttempt(task, parts, context)
       return typeof attempt === 'string' ? attempt : { attempt, rules }
     } catch (error) {

@@ -35,6 +35,7 @@ export interface StealAnswer {
   readonly clockMs: number
   /** This is the shard's `ShardMeta.stampedFrom`. */
   readonly stampedFrom?: number | undefined
+  readonly restoredAtMs?: number | undefined
   readonly hasMore: boolean
   /** The keys of the offered leases that have been released. */
   readonly released?: readonly string[]

@@ -178,8 +178,9 @@ export class WorkStealingSource {
           return call.reject(error)
         }
         const tasks = settleGrant(due, granted, outcomes.at(-1), readTask)
-        const { clockMs, stampedFrom } = machine
-        call.resolve({ tasks, clockMs, stampedFrom, hasMore: this.hasBacklog, standing, released })
+        const { clockMs, stampedFrom, restoredAtMs } = machine
+        const facts = { clockMs, stampedFrom, restoredAtMs }
+        call.resolve({ tasks, ...facts, hasMore: this.hasBacklog, standing, released })
       },
     }
   }

@@ -4,6 +4,7 @@
 //   STEAL-5. A report that gets no answer delays later results and renewals only briefly. If they
 //       waited for its timeout, two lost reports would end the session of a healthy node.
 
+import type { ClusterIdentity } from '#engine/dispatch/executors/build-attempt'
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { ExecutorReport } from '#engine/cluster/metadata/node-status'
@@ -42,6 +43,7 @@ export interface NodeExecutorOptions {
   readonly targets?: TargetGuard
   readonly connections?: HostConnections
   readonly tracer?: TaskTracer | undefined
+  readonly cluster?: () => ClusterIdentity | undefined
   readonly router: () => Router
   /** Uniform in [0, 65536): the jitter of retries. */
   readonly random: () => number

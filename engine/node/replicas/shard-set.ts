@@ -143,6 +143,7 @@ export class ShardSet {
       slowStart,
       tracer: node.environment.tracer,
       targets,
+      cluster: () => node.startedMetadata?.state,
       onStart: (task) => upcoming?.noteStart(task),
       random: this.jitter,
       isLedHere: (raftGroup) => this.shards.get(raftGroup)?.scheduler.active === true,
