@@ -11,8 +11,10 @@ import { type Action, type CaseName, cases, listOpening } from './cases.ts'
 import type { Operation } from './driven-node.ts'
 import { familyOf, workOf } from './ledger.ts'
 import {
+  checkCancelledLetters,
   checkChanges,
   checkCounts,
+  checkExpiries,
   countAffected,
   listCancelled,
   listCreatedWork,
@@ -35,6 +37,9 @@ const repairs: readonly CaseName[] = [
   'OPERATION_KIND_REDRIVE',
   'OPERATION_KIND_PURGE_DEAD_LETTERS',
 ]
+
+/** The job that settles children (child-settler.ts) has run within this time. */
+const settlingSeconds = 40
 
 interface Request {
   readonly action: Action
@@ -90,6 +95,21 @@ export class RepairRun {
         await this.#playCase(name)
     }
     await this.#recover()
+    await this.#settleChildren()
+  }
+
+  /** Chance rarely fails a child whose work the rerun of its completed parent then does. */
+  async #settleChildren(): Promise<void> {
+    const world = this.#world
+    const taskId = await world.addTolerantParent()
+    await this.#work(false)
+    world.ledger.allowRepeat([taskId])
+    await world.node.call('RerunTask', { taskId })
+    await this.#work(false)
+    await world.node.pass(settlingSeconds)
+    await this.#observe()
+    const family = listTasks(this.#now).filter((task) => familyOf(workOf(task)) === taskId)
+    checkExpiries(family, world.ledger)
   }
 
   /** Prefers a request that selects something. */
@@ -128,6 +148,7 @@ export class RepairRun {
     )
     const step = { action, isBulk, before, changes: await this.#observe() }
     checkChanges(step)
+    checkCancelledLetters(step, this.#now, this.#world.ledger)
     this.#account(step, operation)
     if (operation !== undefined) checkCounts(step, operation, preview)
     if (step.changes.length > 0) this.effective.add(name)

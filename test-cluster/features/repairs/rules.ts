@@ -7,11 +7,14 @@
 //   REPAIR-3. Unfinished work keeps a record and its successors, unless a request cancels or
 //       deletes it. Once the handlers are healthy, running the failures again finishes all of it.
 //   REPAIR-4. A dry run changes nothing, and it and `max_affected` count what really happens.
+//   REPAIR-5. A cancel by id ends a dead letter whose work is not done, so that no repair runs it.
+//   REPAIR-6. A dead letter without a user's retention expires if a later task has done its work,
+//       and stays if none has.
 
 import assert from 'node:assert/strict'
 import type { Action, Intent } from './cases.ts'
 import type { Operation } from './driven-node.ts'
-import { workOf } from './ledger.ts'
+import { type Ledger, workOf } from './ledger.ts'
 import { backoffPaths } from './selections.ts'
 import {
   type Change,
@@ -68,6 +71,28 @@ export function checkChanges(step: Step): void {
     if (before && after) checkUpdate(step, before, after, paths)
     else if (before) checkDeletion(step, before)
     else if (after) checkCreation(step, after)
+  }
+}
+
+/** Checks REPAIR-5 after a request that has changed the records to `after`. */
+export function checkCancelledLetters(step: Step, after: Snapshot, ledger: Ledger): void {
+  if (step.action.intent !== 'cancel' || step.isBulk) return
+  const ids = step.action.words.split(' ')
+  for (const task of listNamedTasks(step).filter(({ taskId = '' }) => ids.includes(taskId))) {
+    if (stateOf(task) !== 'FAILED' || ledger.isDone(workOf(task))) continue
+    const state = stateOf(after.get(`task/${task.taskId}`)?.task)
+    assert.equal(state, 'CANCELLED', `REPAIR-5: ${task.taskId} can still be redriven`)
+  }
+}
+
+/** Checks REPAIR-6, once the background job has had time to settle children. */
+export function checkExpiries(tasks: readonly Task[], ledger: Ledger): void {
+  const dead = tasks.filter((task) => stateOf(task) === 'FAILED')
+  assert.ok(dead.length > 0, 'there is no dead letter to judge')
+  for (const task of dead) {
+    const isDone = ledger.isDone(workOf(task))
+    const fault = isDone ? 'stays although its work is done' : 'expires although its work is open'
+    assert.equal(task.expireTime !== undefined, isDone, `REPAIR-6: ${task.taskId} ${fault}`)
   }
 }
 

@@ -30,6 +30,16 @@ const bystanders = [
 
 type Outcome = 'success' | 'retry' | 'failure'
 
+function buildPlainTask(work: string, handler: string): object {
+  const payload = encodeWork(work)
+  return {
+    queue: 'billing',
+    target: { worker: { handler } },
+    payload,
+    contentType: 'application/json',
+  }
+}
+
 export class World {
   readonly node = new DrivenNode()
   readonly ledger = new Ledger()
@@ -112,6 +122,16 @@ export class World {
     await this.work({ isHealthy: false })
   }
 
+  /** Adds a job that tolerates its failed children. Its rerun repairs one of them. */
+  async addTolerantParent(): Promise<string> {
+    const taskId = 'sweep'
+    this.#scripts.set(taskId, ['success', 'success'])
+    this.#scripts.set('sweep/a', ['failure', 'success'])
+    this.#scripts.set('sweep/b', ['failure', 'failure'])
+    await this.node.call('CreateTask', { task: { ...buildPlainTask(taskId, 'sweep'), taskId } })
+    return taskId
+  }
+
   /** Runs all tasks that are due, and returns how many attempts that took. */
   async work({ isHealthy }: { readonly isHealthy: boolean }): Promise<number> {
     const poll = { workerId: 'worker', queues, maxTasks: 100, wait: '0.3s' }
@@ -164,6 +184,13 @@ export class World {
     }
     if (task.target?.worker?.handler === 'split')
       await this.node.call('AddChildren', { ...report, ...this.#drawMembers(`${workOf(task)}/`) })
+    if (task.target?.worker?.handler === 'sweep') {
+      const children = ['a', 'b'].map((name) => ({
+        name,
+        task: buildPlainTask(`${workOf(task)}/${name}`, 'send'),
+      }))
+      await this.node.call('AddChildren', { ...report, children, policy: { toleratedFailures: 2 } })
+    }
     await this.node.call('CompleteTask', { report, completed: {} })
   }
 
