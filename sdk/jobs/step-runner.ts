@@ -99,7 +99,11 @@ export class StepRunner implements Steps {
   /** Calls the handler. It rejects with a `Snooze` if the job has to wait. */
   async drive(handler: () => unknown): Promise<unknown> {
     try {
-      return await this.#flow.drive(handler)
+      const returned = await this.#flow.drive(handler)
+      if (this.#guard.isOpen || !this.#journal.hasClaimedAny) return returned
+      const error = this.#guard.buildEndError()
+      this.#flow.stop(error)
+      throw error
     } catch (error) {
       const name = findFailedStep(error)
       if (name !== undefined && this.#journal.hasClaimed(name))

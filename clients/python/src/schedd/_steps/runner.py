@@ -97,7 +97,6 @@ class StepRunner:
             with self._overriding_outcome():
                 try:
                     returned = function()
-                    return returned
                 finally:
                     if not inspect.iscoroutine(returned):
                         self._flow.finish()
@@ -105,6 +104,9 @@ class StepRunner:
         except Exception as error:
             self._carry_out(self.plans.blame(error))
             raise
+        if not inspect.iscoroutine(returned):
+            self.plans.check_end()
+        return returned
 
     async def adrive(self, begin: Callable[[], Awaitable[object]]) -> object:
         self.plans.order.last_taker = self._flow.job = self._job = asyncio.current_task()
@@ -112,12 +114,14 @@ class StepRunner:
         try:
             with self._overriding_outcome():
                 try:
-                    return await await_fully(begin())
+                    returned = await await_fully(begin())
                 finally:
                     await self._end_async_steps()
         except Exception as error:
             await self._acarry_out(self.plans.blame(error))
             raise
+        self.plans.check_end()
+        return returned
 
     def take(self, name: str, kind: str, act: Act) -> Any:
         self._refuse_nesting(name)
