@@ -4,6 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '#engine/api/testing/schedule-fixture'
+import { type ClusterPause, putClusterPause } from '#engine/catalog/cluster-pause'
+import { toTimestamp } from '#engine/kernel/wire-time'
 
 const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
 const minuteMs = 60_000
@@ -50,4 +52,18 @@ test('an expired pause is recorded, which emits QUEUE_RESUMED', async (t) => {
   assert.notEqual(resumed, paused)
   await fixture.watchQueues()
   assert.equal(await versionOf(), resumed)
+})
+
+test("the end of the cluster's timed pause emits CLUSTER_RESUMED once", async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const until = toTimestamp(fixture.nowMs + minuteMs)
+  const pause = { reason: '', pausedBy: '', pauseTime: null, until } as ClusterPause['pause']
+  const changes = [putClusterPause(undefined, { pause, resumedMs: 0 })]
+  assert.ok(fixture.store.table.apply({ changes, requestHash: 0, atMs: fixture.nowMs }).ok)
+  await fixture.watchQueues()
+  assert.equal(fixture.emittedEvents.length, 0)
+  await fixture.pass(minuteMs)
+  await fixture.watchQueues()
+  await fixture.watchQueues()
+  assert.deepEqual(fixture.emittedEvents, ['CLUSTER_RESUMED'])
 })

@@ -1,9 +1,10 @@
 // A background job on the metadata leader that emits TASK_OVERDUE events for late queues, and
 // clears expired pauses from the queues' records. A pause stops having an effect at its end time,
-// whether or not it has been cleared.
+// whether or not it has been cleared. It also emits the event for the end of a cluster's timed pause.
 //   QUEUE-1. The overdue event is emitted once, and not again until the queue has had no overdue
 //       task. A new leader may emit it again.
 
+import { endOfPause, readClusterPause } from '#engine/catalog/cluster-pause'
 import { buildQueuePut } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { QueueMessage, Resource } from '#engine/catalog/resource-view'
@@ -23,6 +24,8 @@ export const queueWatchLimits = {
   timeoutMs: 5_000,
   /** The maximum number of expired pauses that one round clears. */
   endsMax: 100,
+  /** A new leader does not announce the end of a cluster's pause that is longer ago than this. */
+  announcedForMs: 60_000,
 } as const
 
 const failure = 'queues could not be checked; the next round tries again'
@@ -38,6 +41,8 @@ export class QueueWatch {
   private readonly late = new Set<string>()
   private watched: readonly Resource<QueueMessage>[] = []
   private generation = -1
+  /** The end of the cluster's pause for which the event has been emitted. */
+  private announcedEndMs = 0
 
   constructor(options: QueueWatchOptions) {
     this.options = options
@@ -61,6 +66,7 @@ export class QueueWatch {
       this.watched = view.storedQueues().filter(({ message }) => needsWatching(message))
     }
     const nowMs = clock.wallMs()
+    this.announceClusterResume(nowMs)
     const over = this.watched.filter(({ message }) => hasPauseExpired(message, nowMs))
     for (const queue of over.slice(0, queueWatchLimits.endsMax)) await this.resume(queue)
     for (const { message } of this.watched) await this.checkOverdue(message)
@@ -72,6 +78,20 @@ export class QueueWatch {
     const resumed = { ...found.message, state: 'QUEUE_STATE_RUNNING', pause: null } as const
     // The write fails if the queue has changed meanwhile. The next round then checks it again.
     await tryChange(this.options, [buildQueuePut(name, found, resumed)], queueWatchLimits.timeoutMs)
+  }
+
+  /**
+   * Only emits the event. Storing the resume would end the pause on every node by this node's
+   * clock, which may be ahead.
+   */
+  private announceClusterResume(nowMs: number): void {
+    const pause = readClusterPause(this.options.store.table)
+    if (pause === undefined || pause.resumedMs > 0) return
+    const endMs = endOfPause(pause)
+    const isRecent = endMs <= nowMs && nowMs - endMs < queueWatchLimits.announcedForMs
+    if (!isRecent || endMs === this.announcedEndMs) return
+    this.announcedEndMs = endMs
+    this.options.emit(createMetadataEvent('CLUSTER_RESUMED', nowMs, { message: 'its time was up' }))
   }
 
   private async checkOverdue({ namespace, queueId, overdueAfter }: QueueMessage): Promise<void> {

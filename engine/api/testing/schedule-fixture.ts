@@ -69,7 +69,7 @@ export class ScheduleFixture {
   }
   readonly context: ResourceServicesContext
   private readonly t: TestContext
-  private readonly store: SoloTable
+  readonly store: SoloTable
   private handlers: Readonly<Record<string, Handler>>
   private readonly driver: ScheduleDriver
   private readonly runner: OperationRunner
