@@ -20,11 +20,11 @@ export class Violations {
     return this.list.length > 0
   }
 
-  toError(): SchedulerError {
+  toError(metadata: Readonly<Record<string, string>> = {}): SchedulerError {
     const [first] = this.list
     const more = this.list.length > 1 ? ` (and ${this.list.length - 1} more)` : ''
     const message = first === undefined ? 'invalid' : `${first.field}: ${first.description}${more}`
-    return new SchedulerError('INVALID_ARGUMENT', message, { violations: [...this.list] })
+    return new SchedulerError('INVALID_ARGUMENT', message, { violations: [...this.list], metadata })
   }
 
   /** Throws INVALID_ARGUMENT if any violation was added. */

@@ -1,12 +1,14 @@
 // The one path on which every button and form changes the cluster.
 //   ACTION-1. A request id is sent again only while the outcome of its first use is unknown. After
-//       a success, a refusal or a failure, the next press has a new one.
+//       a success, a refusal or a failure, the next press has a new one. The outcome is also unknown
+//       while the request is still under way.
 //   ACTION-2. Success is reported only when the action's operation has ended.
 
 import { notify, notifyUnderWay } from '../elements/notices.ts'
 import type { Message } from '../messages.ts'
 import { plural } from '../text/wording.ts'
 import { ApiError, apiEvents, failureText, get, newRequestId, path, Unconfirmed } from './api.ts'
+import { plainMessage } from './plain-message.ts'
 
 type Operation = Message<'Operation'>
 
@@ -39,7 +41,11 @@ interface OpenRequest {
   readonly context: string
   /** False while the request has only been checked by a dry run. */
   readonly mayHaveApplied: boolean
+  readonly madeAtMs: number
 }
+
+/** The cluster may forget a request id after ten minutes, and would then make its change again. */
+const repeatableMs = 5 * 60_000
 
 const openRequests = new Map<string, OpenRequest>()
 let successCount = 0
@@ -56,7 +62,7 @@ export async function runAction(submission: Submission): Promise<void> {
   const context = JSON.stringify([input, successCount])
   const earlier = openRequests.get(key)
   openRequests.delete(key)
-  const isRepeat = earlier?.context === context
+  const isRepeat = earlier?.context === context && Date.now() - earlier.madeAtMs < repeatableMs
   // Neither id is safe here. A new one could create a second task. With the old one, the cluster
   // would answer as before, and so ignore new input, or a second pause that follows a resume.
   if (!isRepeat && earlier?.mayHaveApplied) {
@@ -64,12 +70,19 @@ export async function runAction(submission: Submission): Promise<void> {
       'Your earlier attempt got no answer, and may have worked. Check that first.',
     )
   }
-  const request = isRepeat ? earlier : { id: newRequestId(), context, mayHaveApplied: false }
+  const request = isRepeat
+    ? earlier
+    : { id: newRequestId(), context, mayHaveApplied: false, madeAtMs: Date.now() }
+  // If no answer comes, the user may close the form, reopen its draft and press again.
+  const underWay = { ...request, mayHaveApplied: true }
+  openRequests.set(key, underWay)
   const outcome = await act(request.id).catch((error: unknown) => {
-    if (isOutcomeUnknown(error)) openRequests.set(key, { ...request, mayHaveApplied: true })
-    else if (error instanceof Unconfirmed || isTemporary(error)) openRequests.set(key, request)
+    if (isOutcomeUnknown(error) || openRequests.get(key) !== underWay) throw error
+    if (error instanceof Unconfirmed || isTemporary(error)) openRequests.set(key, request)
+    else forgetRequest(key)
     throw error
   })
+  if (openRequests.get(key)?.id === request.id) forgetRequest(key)
   successCount += 1
   if (typeof outcome !== 'string') await follow(outcome, submission)
   else if (outcome !== '') notify(outcome, false, submission.command)
@@ -128,5 +141,7 @@ export function assertSucceeded({ state, error, failedCount, failures }: Operati
   if (error) throw ApiError.fromBody({ ...(error as object), status: 'FAILED_PRECONDITION' })
   if (failedCount === undefined) return
   const [{ resourceId = '', error: cause } = {}] = failures ?? []
-  throw new Error(`${plural(failedCount, 'change')} failed. ${resourceId}: ${cause?.message}`)
+  throw new Error(
+    `${plural(failedCount, 'change')} failed. ${resourceId}: ${plainMessage(cause?.message)}`,
+  )
 }

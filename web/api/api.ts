@@ -19,8 +19,8 @@ export class ApiError extends Error {
   readonly violations: readonly Violation[]
   /** The server's own error code, such as `TASK_NOT_FOUND`. */
   reason: string | undefined
-  /** The message in the server's own words, which name the option that overrides a refusal. */
-  serverMessage = ''
+  /** The option that would override this refusal, such as `force`. */
+  overriddenBy: string | undefined
 
   constructor(status: string, message: string, violations: readonly Violation[] = []) {
     super(message)
@@ -37,10 +37,10 @@ export class ApiError extends Error {
       field,
       description: plainMessage(description),
     }))
-    const serverMessage = message + unmentioned.join('')
-    const error = new ApiError(status, plainMessage(serverMessage), plain)
-    error.reason = details.find((each) => each.reason)?.reason
-    error.serverMessage = serverMessage
+    const error = new ApiError(status, plainMessage(message + unmentioned.join('')), plain)
+    const info = details.find((each) => each.reason)
+    error.reason = info?.reason
+    error.overriddenBy = info?.metadata?.overridden_by
     return error
   }
 }
@@ -177,7 +177,11 @@ async function call(method: string, at: string, init: RequestInit): Promise<obje
 
 async function send(at: string, init: RequestInit): Promise<object> {
   const response = await fetchSignedIn(at, { method: 'GET', ...init })
-  const body = (await response.json().catch(() => ({}))) as Body
+  const body = (await response.json().catch((cause: unknown) => {
+    // A response that breaks off is a lost one. An error page of a proxy need not be JSON.
+    if (response.ok) throw new TypeError('the response broke off', { cause })
+    return {}
+  })) as Body
   if (response.ok) return body
   if (response.status === 401) apiEvents.dispatchEvent(new Event('unauthenticated'))
   throw ApiError.fromBody({ message: `the node answered ${response.status}`, ...body.error })
@@ -194,6 +198,7 @@ interface ErrorBody {
   readonly details?: readonly {
     readonly fieldViolations?: readonly Violation[]
     readonly reason?: string
+    readonly metadata?: { readonly overridden_by?: string }
   }[]
 }
 

@@ -11,7 +11,7 @@ const leadingPath = /^[a-z]+(?:[._][a-z]+|\[\d+\])+(?=: )/gm
 const ownName = new RegExp(
   String.raw`(?<![\w"/.=?&-])(?:` +
     [
-      '(?:max|min)_(?:affected|age|attempts|backoff|catchup_runs|deletions|dispatches_per_second)',
+      '(?:max|min)_(?:age|attempts|backoff|catchup_runs|deletions|dispatches_per_second)',
       '(?:start|end|schedule|nominal)_time|time_zone|start_deadline|short_months|misfire_grace',
       'ics_(?:url|only|except)|exclude_(?:times|dates)|(?:task|schedule|queue|request)_id',
       'update_pending_tasks|new_idempotency_key|signing_secret|allowed_hosts|retry_policy',
@@ -24,10 +24,26 @@ const ownName = new RegExp(
 
 const toWords = (name: string): string => name.replaceAll('_', ' ').toLowerCase()
 
-export function plainMessage(message: string): string {
+/** The dashboard's words for the options and methods that messages recommend. */
+const phrases: readonly (readonly [RegExp, string])[] = [
+  [/ \((?:--[a-z-]+|only_settled)\)/g, ''],
+  [/\bset force\b/g, 'force it'],
+  [/\bgive the id and --force/g, 'force a retry on its own page'],
+  [/\bneeds its id and --force/g, 'has to be forced on this page'],
+  [/(?<= )--force\b/g, 'force'],
+  [/(?<= )--new-key\b/g, 'a new idempotency key'],
+  [/ with "task steps"/g, ' on its page'],
+  [/; the retrying kind BACKOFF leaves these out/g, ''],
+  [/(?<=more than )max_affected/g, 'the bound'],
+  [/(?<=with )UndrainQueue/g, '"Accept tasks again"'],
+  [/(?<=use )RunTask/g, '"Run now"'],
+]
+
+export function plainMessage(message = ''): string {
   const role = / may not call \w+\/\w+: it needs (.*)/.exec(message)?.[1]
   if (role !== undefined) return `This needs ${role}.`
-  return message
+  return phrases
+    .reduce((text, [phrase, words]) => text.replace(phrase, words), message)
     .replace(leadingPath, (path) => (isOwnPath(path) ? formatFieldPath(path) : path))
     .replace(ownName, toWords)
     .replace(/(\d) (?:characters )?of \[(A-Z)?a-z0-9([^\]]*)\]/, describeCharacterClass)

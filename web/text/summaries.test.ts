@@ -92,7 +92,10 @@ test("messages name no field of the API, and keep the user's own names", () => {
   const wordings = {
     'spec.cron[0]: skips February': 'Cron: skips February',
     'schedule.jitter: shorten it, or use ALLOW_ALL': 'Jitter: shorten it, or use allow all',
-    '12 tasks match, more than max_affected': '12 tasks match, more than max affected',
+    '12 tasks match, more than max_affected': '12 tasks match, more than the bound',
+    'check it, and set force (--force) to go on': 'check it, and force it to go on',
+    'a redrive needs --force, or --new-key': 'a redrive needs force, or a new idempotency key',
+    'end it with UndrainQueue': 'end it with "Accept tasks again"',
   }
   for (const [message, plain] of Object.entries(wordings))
     assert.equal(plainMessage(message), plain)

@@ -7,6 +7,7 @@ import { buildKeyRemovals } from '#engine/catalog/key-record'
 import { buildDrainChange } from '#engine/catalog/queue-record'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import { defaultQueue } from '#engine/kernel/default-names'
+import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import { lifeOf, type QualifiedName, type ScheduleRecord } from '#machine'
@@ -56,14 +57,16 @@ export async function deleteQueue(
     if (request.force) return await startDeletion(context, name, requestId, call)
     const numbers = await readQueueNumbers(context, name, call)
     const [live, dead] = [liveCount(numbers), numbers.byState.FAILED]
+    const metadata = { kind: 'queue', id: key, overridden_by: 'force' }
+    const refuse = (why: string): SchedulerError =>
+      new SchedulerError('RESOURCE_BUSY', `${why} first, or delete it with force`, { metadata })
     if (live > 0) {
       const problem = `queue ${key} holds ${live} ${live === 1 ? 'task that has' : 'tasks that have'} not ended`
-      throw busyError('queue', key, `${problem}; cancel them first, or delete it with force`)
+      throw refuse(`${problem}; cancel them`)
     }
     if (dead > 0) {
       const problem = `queue ${key} holds ${formatCount(dead, 'dead letter')}`
-      const remedy = 'redrive, cancel or purge its dead letters first, or delete it with force'
-      throw busyError('queue', key, `${problem}; ${remedy}`)
+      throw refuse(`${problem}; redrive, cancel or purge its dead letters`)
     }
   }
   // Remove the settings of the queue's concurrency keys first, so that a later queue with the same

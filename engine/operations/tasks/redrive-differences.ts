@@ -148,7 +148,7 @@ export async function checkDifferences(
   const v = new Violations()
   for (const [field, problem] of problems)
     v.add(field, `${problem}. Narrow the filter, or allow overwriting (--overwrite)`)
-  v.check()
+  if (v.any) throw v.toError({ overridden_by: 'overwrite' })
   return {
     warnings: doubtful ? [buildUsedKeyWarning('overrides.payload', idOf(doubtful.key))] : [],
     comparedHash: aspects.length === 0 ? undefined : (sharedHash ?? 0),

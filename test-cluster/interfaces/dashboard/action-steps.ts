@@ -10,6 +10,8 @@ import { saveScreenshots, type SharedDashboard } from './support.ts'
 
 export const actionSteps = {
   'a draft keeps its request id until the outcome is known': lostResponse,
+  'a draft keeps its request id while no answer has come': noAnswer,
+  'a response that breaks off is no success': brokenResponse,
   'a warning comes before the change': warning,
   'pausing the selected schedules leaves an earlier pause alone': pauseSelected,
   'a backfill is forced only after a refusal, and is not reported twice': backfill,
@@ -50,6 +52,43 @@ async function lostResponse({ page, client, namespace, receiver }: SharedDashboa
   await awaitAlert(page, /earlier attempt got no answer/)
   assert.equal((await client.countTasks({})).count, 2)
   await press(edited, 'Cancel')
+
+  // By now, the cluster may have forgotten the request id.
+  await createUnanswered()
+  await page.evaluate('{ const { now } = Date; Date.now = () => now() + 3_600_000 }')
+  await press(await openForm(page, 'New task'), 'Create')
+  await awaitAlert(page, /earlier attempt got no answer/)
+  await page.reload()
+}
+
+async function noAnswer({ page, client, namespace, receiver }: SharedDashboard): Promise<void> {
+  const before = await client.countTasks({})
+  const arrived = Promise.withResolvers<unknown>()
+  await page.goto(`/#/${namespace}/tasks`)
+  await page.route(/\/tasks$/, (route) =>
+    route.request().postData()?.includes('requestId')
+      ? arrived.resolve(route.fetch())
+      : route.fallback(),
+  )
+  await press(await openForm(page, 'New task', { URL: receiver.url, When: '2h' }), 'Create')
+  await arrived.promise
+  // A later route comes first. Removing the earlier one would release its request.
+  await page.route(/\/tasks$/, (route) => route.continue())
+  await page.keyboard.press('Escape')
+  await openForm(page, 'New task')
+  await submit(page, /^Task .* created\./)
+  assert.equal((await client.countTasks({})).count, before.count + 1)
+  await page.reload()
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+}
+
+async function brokenResponse({ page, client, namespace }: SharedDashboard): Promise<void> {
+  await client.queues.create({ queueId: 'cut' })
+  await page.goto(`/#/${namespace}/queues/cut`)
+  await page.route(/:pause$/, (route) => route.fulfill({ body: '{"queue":' }), { times: 1 })
+  await press(await openForm(page, 'Pause queue cut'), 'Pause')
+  await awaitAlert(page, /may or may not have been made/)
+  await press(page, 'Cancel')
 }
 
 async function warning({ page, client, namespace, receiver }: SharedDashboard): Promise<void> {

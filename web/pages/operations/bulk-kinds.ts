@@ -242,7 +242,7 @@ export const fixFields: readonly Field[] = [
     name: 'overwrite',
     label: 'Overwrite even what differs from task to task',
     type: 'checkbox',
-    offeredAfter: (refusal) => /overwrite/i.test(refusal?.serverMessage ?? ''),
+    offeredAfter: (refusal) => refusal?.overriddenBy === 'overwrite',
   },
   { ...newKeyField, section: fix.section },
   ...policyFields.map((field) => ({ ...field, section: fix.section })),

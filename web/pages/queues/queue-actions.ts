@@ -125,8 +125,7 @@ export function deleteQueueButton(queue: Queue, route: Route): ComponentChildren
     question: `The limits and defaults of ${queueId} are lost. It is deleted only if it is empty.`,
     command: buildResourceCommand(queueKind, queue, 'delete'),
     override: {
-      // A queue that schedules use is refused with the same code, but no option overrides that.
-      after: ({ serverMessage }) => serverMessage.endsWith('with force'),
+      after: ({ overriddenBy }) => overriddenBy === 'force',
       effect: 'Deleting it anyway cancels all its tasks and dead letters.',
     },
     async act(requestId, force) {
