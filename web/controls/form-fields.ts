@@ -119,8 +119,8 @@ function renderField(field: Field, state: FieldState): ComponentChildren {
   return h(
     'div',
     { key: name, class: `field ${isHalf ? 'half' : ''} ${type ?? ''}` },
-    field.picker?.(text, (picked) => state.set(name, picked)),
     h('label', { for: id }, label),
+    field.picker?.(text, (picked) => state.set(name, picked)),
     renderControl(field, id, state),
     suggestions &&
       h(

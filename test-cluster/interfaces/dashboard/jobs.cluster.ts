@@ -136,7 +136,6 @@ async function compensatedJob({ page, client }: DashboardFixture): Promise<void>
   assert.equal((await client.getTask('refunded')).redriveCount, 1)
   await client.waitTask('refunded')
   await page.getByRole('button', { name: 'Retry refunded' }).click()
-  await form.getByRole('button', { name: 'Retry refunded' }).click()
   await form.getByText(/^Refused: .*refunded is not run again/).waitFor()
   assert.equal((await client.getTask('refunded')).redriveCount, 1)
   await saveScreenshots(page, 'retry-refused')

@@ -10,7 +10,7 @@ import type { Locator } from 'playwright-core'
 import { application, job, NonRetryableError, RetryAfter, Snooze } from '#sdk'
 import { startReceiver } from '#test-cluster/rig/receiver/receiver'
 import { filterSteps } from './filter-steps.ts'
-import { press } from './forms.ts'
+import { awaitAlert, press } from './forms.ts'
 import {
   assertAccessible,
   awaitRendered,
@@ -157,7 +157,7 @@ test('the overview and the chips count snoozed tasks apart, and select them', as
   await awaitRows('failing', 'polling', 'napping')
   await page.getByText('Change all').click()
   await page.getByText('Cancel all matching').click()
-  await page.getByText('The filter matches 2 snoozed or sleeping tasks.').waitFor()
+  await page.getByText('2 snoozed, sleeping or waiting, and not failed.').waitFor()
 })
 
 test('an operator finds a job that waits for a signal, and answers it', async (t) => {
@@ -227,9 +227,8 @@ test('a dead letter that succeeded too late is marked, and a retry asks first', 
   await page.goto(`/#/${namespace}/dead-letters`)
   await page.getByRole('cell').getByText('succeeded too late').waitFor()
   await page.getByRole('button', { name: 'Retry a', exact: true }).click()
-  await page.getByText('A retry repeats its work.').waitFor()
+  await page.getByText(/^Refused: .*an attempt did succeed.*; force it to repeat/).waitFor()
   assert.equal((await client.getTask('a')).state, 'FAILED')
-  await page.getByRole('dialog').getByRole('button', { name: 'Retry a' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Retry anyway' }).click()
   await page.getByRole('cell').getByText('succeeded too late').waitFor({ state: 'detached' })
   assert.equal((await client.getTask('a')).redriveCount, 1)
@@ -335,6 +334,7 @@ test('each cause of failures has its card, and a retry on a new host keeps each 
   await dialog.getByLabel('New URL').fill(`${receiver.url}invoices/render`)
   await press(dialog, 'Retry 3 dead letters')
   await dialog.getByText('different endpoints (/invoices/*/render, /refunds)').waitFor()
+  await dialog.getByLabel('Overwrite even what differs').waitFor()
   await saveScreenshots(page, 'differences')
   await dialog.getByLabel('New URL').fill('')
   await dialog.getByLabel('New host').fill(new URL(receiver.url).host)
@@ -422,6 +422,7 @@ test('a list of 5,000 tasks', async (t) => {
   await t.test('has each task on one page, newest first', () => newestFirst(shown))
   await t.test('draws only the rows in sight, and Back keeps the place', () => longList(shown))
   await t.test('refuses a bulk action if more tasks match than it said', () => lateTask(shown))
+  await t.test('counts a large cancel without a dry run', () => largeCancel(shown))
 })
 
 async function createTasks({ client, receiver }: SharedDashboard): Promise<void> {
@@ -493,6 +494,22 @@ async function lateTask({ page, client, namespace }: SharedDashboard): Promise<v
   // A new task would be left alone, so let an old one enter the filter.
   await client.updateTask('t-0', { queue: 'default' })
   await run.click()
-  await page.getByText('4501 would be changed').waitFor()
+  const refusal = '4501 would be changed, more than the bound (4500)'
+  await awaitAlert(page, refusal)
+  await press(page, 'Cancel')
+  // The list behind the form has not repeated the refusal.
+  await page.getByRole('list', { name: 'Bulk operations' }).waitFor({ state: 'detached' })
   assert.equal((await client.countTasks({ states: ['PENDING'] })).count, 5_000)
+}
+
+async function largeCancel({ page, client, namespace }: SharedDashboard): Promise<void> {
+  await page.goto(`/#/${namespace}/tasks?queue=default`)
+  await page.reload()
+  await page.getByText('Change all').click()
+  await press(page, 'Cancel all matching')
+  await page.getByRole('button', { name: 'Cancel 4,501 tasks' }).waitFor()
+  const { operations } = await client.call('ListOperations', { namespace })
+  assert.equal(operations.filter(({ dryRun }) => dryRun).length, 0)
+  await page.goto(`/#/${namespace}/operations`)
+  await page.getByText('more than the bound (4500)').waitFor()
 }

@@ -24,6 +24,15 @@ test('other calls show their arguments', () => {
   assert.deepEqual(listRequestChanges('{"queueId":"mail","reason":"move"}'), [['reason', 'move']])
 })
 
+test("a bulk operation's request has no names of the API", () => {
+  const options = { maxAffected: '5', requestId: 'a' }
+  const request = { filter: { states: ['TASK_STATE_PENDING'] }, options }
+  assert.deepEqual(listRequestChanges(JSON.stringify(request)), [
+    ['filter › states', 'pending'],
+    ['options › max affected', '5'],
+  ])
+})
+
 test('any text gives pairs of texts', async () => {
   const masked = fc
     .record({ updateMask: fc.string(), queue: fc.jsonValue() })

@@ -71,7 +71,9 @@ function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
 
 function flatten(path: readonly string[], value: unknown): Change[] {
   if (isRecord(value))
-    return Object.entries(value).flatMap(([name, one]) => flatten([...path, name], one))
+    return Object.entries(value).flatMap(([name, one]) =>
+      name === 'requestId' && path[0] === 'options' ? [] : flatten([...path, name], one),
+    )
   return [[formatFieldPath(path), formatValue(value)]]
 }
 
@@ -84,13 +86,23 @@ function formatValue(value: unknown): string {
     return parts.join(', ') || 'on'
   }
   if (typeof value !== 'string') return String(JSON.stringify(value))
+  // The dashboard sends this as the bound of an operation that has none.
+  if (value === String(Number.MAX_SAFE_INTEGER)) return 'no bound'
   if (/^\d+(?:\.\d{1,3})?s$/.test(value)) return durationText(value)
   const [, name] = enumValue.exec(value) ?? []
   return name?.toLowerCase().replaceAll('_', ' ') ?? value
 }
 
 const enums = 'KIND|POLICY|MODE|SEVERITY|EVENT|GUARANTEE|ALGORITHM|METHOD'
-const enumValue = new RegExp(`^(?:ROLE|[A-Z_]+?_(?:${enums}))_([A-Z0-9_]+)$`)
+/** These are named in full, because a user's own value may look like `ORDER_STATE_PAID`. */
+const otherEnums = [
+  'ROLE|(?:TASK|SCHEDULE|QUEUE)_STATE|(?:END|SKIP|DEAD_LETTER)_REASON|TRIGGER_SOURCE|RETRY_ACTION',
+  'ON_DIFFERENCE|IF_EXISTS|SHORT_MONTHS|INTERVAL_ANCHOR|DEAD_LETTER_OVERFLOW|SMTP_SECURITY',
+].join('|')
+const enumValue = new RegExp(`^(?:${otherEnums}|[A-Z_]+?_(?:${enums}))_([A-Z0-9_]+)$`)
+
+/** Any other name below `options` is a key of a connection's map. */
+const operationOptions = /^(?:maxAffected|maxPerSecond|dryRun)$/
 
 /**
  * Formats a field path for display. Names that the user chose, such as label keys and resource ids,
@@ -98,7 +110,9 @@ const enumValue = new RegExp(`^(?:ROLE|[A-Z_]+?_(?:${enums}))_([A-Z0-9_]+)$`)
  */
 function formatFieldPath(path: readonly string[]): string {
   const isOwn = (name: string, at: number): boolean =>
-    name.includes('/') || /^(?:labels|metadata|headers|options)$/.test(path[at - 1] ?? '')
+    name.includes('/') ||
+    /^(?:labels|setLabels|metadata|headers)$/.test(path[at - 1] ?? '') ||
+    (path[at - 1] === 'options' && !operationOptions.test(name))
   return path
     .map((name, at) => (isOwn(name, at) ? name : splitCamelCase(name).replaceAll('_', ' ')))
     .join(' › ')

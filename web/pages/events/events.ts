@@ -2,6 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { path } from '#web/api/api'
+import { plainMessage } from '#web/api/plain-message'
 import { listAuditChanges, splitCamelCase } from './audit-change.ts'
 import {
   chips,
@@ -20,9 +21,9 @@ import { ClusterEvents, clusterEventsPath, clusterEventTypes } from './cluster-e
 import { eventChips, typesOfChips } from './event-chips.ts'
 import { formatEnum } from '#web/text/format'
 import type { Message } from '#web/messages'
-import { firstPage, type Paged, pagedCard, searchField, usePages } from '#web/controls/paged'
+import { changeFilter, type Paged, pagedCard, searchField, usePages } from '#web/controls/paged'
 import { RangePicker, readRange } from '#web/controls/range'
-import { go, linkTo, type Route } from '#web/browser/route'
+import { linkTo, type Route } from '#web/browser/route'
 import type { PageProps } from '#web/api/session'
 import { capitalized } from '#web/text/wording'
 
@@ -67,8 +68,7 @@ function RecentEvents({ route, session }: PageProps): ComponentChildren {
   }
   const at = path`/v1/namespaces/${namespace}/events`
   const paged = usePages<'ListEventsResponse', Event>(route, at, filter, ({ events }) => events)
-  const choose = (next: readonly string[]): void =>
-    go(route, { query: { ...query, ...firstPage, kinds: next.join() } })
+  const choose = (next: readonly string[]): void => changeFilter(route, { kinds: next.join() })
   const choices = eventChips.map((value) => ({ value, label: value }))
   const isNarrowed = chosen.length > 0 || filter.taskId !== '' || filter.scheduleId !== ''
   return [
@@ -155,7 +155,7 @@ function AuditLog({ route, session }: PageProps): ComponentChildren {
     'Scope',
     [{ value: 'namespace', label: `only namespace ${namespace}` }],
     isAll ? [] : ['namespace'],
-    ([next = '']) => go(route, { query: { ...query, ...firstPage, scope: next } }),
+    ([next = '']) => changeFilter(route, { scope: next }),
   )
   const none = empty('No matching entries', 'Changes to single tasks are not audited.')
   return [
@@ -189,7 +189,7 @@ function renderAuditAction(entry: AuditEvent, showsNamespace: boolean): Componen
     `${capitalized(splitCamelCase(method.replace(/^.*\//, '')))} `,
     outcome && pill(...outcome),
     note([showsNamespace && namespace, resource].filter(Boolean).join(': ')),
-    operation?.error && note(longText(operation.error.message)),
+    operation?.error && note(longText(plainMessage(operation.error.message))),
   ]
 }
 

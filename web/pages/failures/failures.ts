@@ -33,7 +33,7 @@ import type { Column } from '#web/elements/table'
 import { idOf, nameCell, noteLine, taskColumns, timeCell } from '../tasks/parts/cells.ts'
 import { FilterBar, withPayloadSearches } from '../tasks/parts/filter-bar.ts'
 import { type Filter, parseTaskFilter, toTaskQuery, withTimeRange } from '../tasks/parts/filter.ts'
-import { buildTaskAction, describeRepeat } from '../tasks/parts/task-actions.ts'
+import { buildTaskAction, movedOnQuestion } from '../tasks/parts/task-actions.ts'
 import { useRangedPages } from '../tasks/parts/ranged-pages.ts'
 import { plural } from '#web/text/wording'
 
@@ -184,7 +184,7 @@ type Row = Task & {
   readonly isSettled: boolean
   readonly hasCallerMovedOn: boolean
   readonly mayHaveCompensated: boolean
-  readonly hasCancelledCall: boolean
+  readonly isRetryRefused: boolean
   readonly isOutcomeForgotten: boolean
 }
 
@@ -195,7 +195,7 @@ const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Row[] | u
     isSuperseded: supersededBy !== undefined,
     isSettled: settled === true,
     hasCallerMovedOn: letter.callerMovedOn === true || letter.hazard?.code === 'CALLER_COMPENSATED',
-    hasCancelledCall: letter.hazard?.code === 'CALL_CANCELLED',
+    isRetryRefused: letter.hazard !== undefined,
     isOutcomeForgotten: letter.hazard?.code === 'OUTCOME_FORGOTTEN',
     mayHaveCompensated: letter.mayHaveCompensated === true,
   }))
@@ -280,7 +280,7 @@ function retryColumn({ route, session }: PageProps, after: () => Promise<void>):
     if (isDependent && session.mayCall(retry.all.method, namespace)) {
       return h(RetryMembers, { route, name: `Retry members of ${id}`, of: { task: row }, after })
     }
-    const question = describeRepeat(row)
+    const question = row.hasCallerMovedOn && !row.isRetryRefused && movedOnQuestion
     const action = buildTaskAction(row, 'retry', `Retrying ${id}.`)
     const look = { label: 'Retry', name: `Retry ${id}` }
     return h(Action, { ...action, ...look, after, ...(question && { question }) })

@@ -3,7 +3,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { ApiError, dryRun, failureText, formatWarning, patch, path, type Query } from '#web/api/api'
+import { ApiError, dryRun, failureText, formatWarning, patch, type Query } from '#web/api/api'
 import { callout, commandLine, details, errorAlert, loading, meter } from '#web/controls/controls'
 import { assignErrorsToFields } from '#web/controls/form-fields'
 import { type Field, Form, type Values } from '#web/controls/form'
@@ -20,6 +20,7 @@ import {
   longestDelayMs,
   type Source,
 } from './forecast-data.ts'
+import { schedulePath } from '../schedules/schedule-actions.ts'
 import { comparedQueue } from './forecast-shape.ts'
 import { isInRow, type Schedule, fetchSchedulesWithTimes } from './members.ts'
 import { timesText } from './source-table.ts'
@@ -240,9 +241,6 @@ function renderOutcome(
       : callout(lateCount === 0 && warnings.length === 0 ? 'good' : 'warn', verdict),
   ]
 }
-
-const schedulePath = ({ namespace = '', scheduleId = '' }: Schedule): string =>
-  path`/v1/namespaces/${namespace}/schedules/${scheduleId}`
 
 function buildUpdate(values: Values, etag?: string): object {
   const [max, cron] = [values['jitter']?.trim() ?? '', values['cron']?.trim() ?? '']

@@ -7,9 +7,9 @@ import { get, path } from '#web/api/api'
 import { timeTicks } from '#web/charts/chart-ticks'
 import { count, durationMs } from '#web/text/format'
 import { useLive } from '#web/api/live'
-import { firstPage } from '#web/controls/paged'
+import { changeFilter } from '#web/controls/paged'
 import { readRange } from '#web/controls/range'
-import { go, type Route } from '#web/browser/route'
+import type { Route } from '#web/browser/route'
 import { clockTime, formatDay } from '#web/text/zone'
 import {
   readStepCount,
@@ -80,8 +80,7 @@ export function RangeHistogram({ route, of, fallback }: HistogramProps): Compone
     backMs === weekMs ? '7 days' : backMs === hourMs ? 'hour' : `${backMs / hourMs} hours`
   const scope = `${queue === '' ? 'all queues' : `queue ${queue}`}, last ${period}`
   const chosen = { fromMs: Date.parse(since) || 0, untilMs: Date.parse(until) || Infinity }
-  const choose = (range: string): void =>
-    go(route, { query: { ...route.query, ...firstPage, range } })
+  const choose = (range: string): void => changeFilter(route, { range })
   return h(Bars, { history, subject: subjects[of], scope, chosen, choose })
 }
 

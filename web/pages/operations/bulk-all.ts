@@ -15,7 +15,7 @@ import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/parts/fi
 import { parseNumberField } from '#web/controls/form-input'
 import { describeFilter } from '#web/text/filter-words'
 import { plural } from '#web/text/wording'
-import { cancel, type FilterKind, fixFields, retry } from './bulk-kinds.ts'
+import { cancel, type FilterKind, fixFields, retry, unfinished } from './bulk-kinds.ts'
 import { forceField } from '../tasks/parts/task-actions.ts'
 import { countSnoozed } from '../tasks/parts/state-chips.ts'
 import { describeEnd, formatNotes } from './operation-words.ts'
@@ -82,23 +82,27 @@ export function BulkButton(props: BulkProps): ComponentChildren {
   ]
 }
 
+/** A dry run reads every task, and so would hold up the cancel of a large backlog for seconds. */
+const triedCancelsMax = 1_000
+
 async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise<Counted> {
   if (kind === rerun) return await countByDryRun(route, kind, props.filter)
-  const filter = kind === cancel ? props.filter : await limitToExisting(route, kind, props.filter)
+  const filter = await limitToExisting(route, kind, props.filter)
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
   // Without the cut-off, the server can often count without a scan.
   const answer = await get<'CountTasksResponse'>(at, { ...toTaskQuery(props.filter), ...ofKind })
+  // A bulk cancel takes dead letters only if its filter names them.
+  const states = kind === cancel && filter.states === undefined ? unfinished : kind.states
   const amount = (answer.byState ?? [])
-    .filter(({ state = '' }) => kind.states.test(state))
+    .filter(({ state = '' }) => states.test(state))
     .reduce((sum, { count = 0 }) => sum + Number(count), 0)
+  if (kind === cancel && (amount <= triedCancelsMax || filter.scheduleId))
+    return await countByDryRun(route, kind, props.filter)
   const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
   const notes =
     snoozed > 0 ? [`The filter matches ${plural(snoozed, 'snoozed or sleeping task')}.`] : []
-  if (kind === cancel) {
-    const tried = await countByDryRun(route, kind, props.filter)
-    return { ...tried, notes: [...notes, ...(tried.notes ?? [])] }
-  }
+  if (kind === cancel) notes.push('Buffered runs of schedules are not counted.')
   const counted = { amount, isLowerBound: answer.lowerBound === true, filter, notes }
   return kind === retry && amount > 0
     ? { ...counted, ...(await checkHazards(route, filter)) }

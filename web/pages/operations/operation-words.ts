@@ -1,6 +1,7 @@
 // Formats the state and progress of a bulk operation.
 
 import { findOperationWords } from '#proto/fields'
+import { plainMessage } from '#web/api/plain-message'
 import { count, describeTransfer, formatEnum } from '#web/text/format'
 import type { Message } from '#web/messages'
 import { plural } from '#web/text/wording'
@@ -27,7 +28,7 @@ export function describeOperationState(
 export function formatNotes({ notes = [] }: Operation): string[] {
   return notes.map(({ count: amount, message, taskIds }) => {
     const ids = taskIds ? ` (${taskIds.join(', ')})` : ''
-    return `${count(amount)} ${message}${ids}.`
+    return `${count(amount)} ${plainMessage(message)}${ids}.`
   })
 }
 
@@ -51,6 +52,7 @@ export function progressText(operation: Operation): string {
   const isRedriven = kind === 'OPERATION_KIND_REDRIVE' && operation.endTime && succeededCount
   const wait = !operation.endTime && sentence(/it is waiting.*/.exec(operation.detail ?? '')?.[0])
   const note = isRedriven ? 'Any that fail again return to Failures.' : wait
-  const remarks = [sentence(error?.message) || note, ...formatNotes(operation)].filter(Boolean)
+  const failure = sentence(plainMessage(error?.message))
+  const remarks = [failure || note, ...formatNotes(operation)].filter(Boolean)
   return [parts.filter(Boolean).join(', '), remarks.join(' ')].filter(Boolean).join('. ')
 }

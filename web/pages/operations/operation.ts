@@ -6,6 +6,7 @@ import { Action, meter, pill } from '#web/controls/controls'
 import { formatEnum } from '#web/text/format'
 import { schedctl } from '#web/text/schedctl'
 import type { Session } from '#web/api/session'
+import { inDisplayZone } from '../tasks/parts/verdict.ts'
 import { sentence } from '../tasks/parts/words.ts'
 import { type Operation, progressText, describeOperationState } from './operation-words.ts'
 
@@ -28,6 +29,13 @@ export function operationTitle({ kind, detail = '' }: Operation): string {
   const name = formatEnum(kind, 'OPERATION_KIND')
   return titles[name] ?? sentence(name).slice(0, -1)
 }
+
+/** The server writes a filter with the names of enum values, and with times in UTC. */
+export const formatSelection = (selection: string): string =>
+  inDisplayZone(selection).replace(
+    /(?<=(?:^|; )(?:\w+ )*(?:states|kinds|sources|reasons) )[A-Z_, ]+/g,
+    (names) => names.toLowerCase().replaceAll('_', ' '),
+  )
 
 export const isActive = ({ state }: Operation): boolean => /PENDING|RUNNING/.test(state ?? '')
 

@@ -2,6 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { get } from '#web/api/api'
+import { plainMessage } from '#web/api/plain-message'
 import {
   copyButton,
   empty,
@@ -15,6 +16,7 @@ import {
 import { formatSpan } from '#web/text/format'
 import { useLive } from '#web/api/live'
 import {
+  formatSelection,
   isActive,
   type Operation,
   operationPill,
@@ -26,7 +28,6 @@ import {
 import { linkTo } from '#web/browser/route'
 import type { PageProps } from '#web/api/session'
 import { noteLine } from '../tasks/parts/cells.ts'
-import { inDisplayZone } from '../tasks/parts/verdict.ts'
 
 const pagesMax = 10
 
@@ -90,7 +91,7 @@ function renderTitle(operation: Operation): ComponentChildren {
   const more = [namespace === undefined && 'whole cluster', createdBy && `by ${createdBy}`]
   const note = [operationId, ...more].filter(Boolean).join(', ')
   const copy = copyButton(operationId, `id ${operationId}`)
-  const selection = operation.selection && noteLine(longText(inDisplayZone(operation.selection)))
+  const selection = operation.selection && noteLine(longText(formatSelection(operation.selection)))
   return [
     operationTitle(operation),
     selection,
@@ -100,7 +101,7 @@ function renderTitle(operation: Operation): ComponentChildren {
 
 function renderProgress(operation: Operation): ComponentChildren {
   const failures = operation.failures?.map(({ resourceId, error }) =>
-    h('li', null, `${resourceId}: ${error?.message}`),
+    h('li', null, `${resourceId}: ${plainMessage(error?.message)}`),
   )
   return [
     progressText(operation),

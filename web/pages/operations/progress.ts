@@ -9,8 +9,8 @@ import { useEvent, useLive } from '#web/api/live'
 import type { PageProps } from '#web/api/session'
 import { noteLine } from '../tasks/parts/cells.ts'
 import { operationCopiesLink } from '../tasks/parts/rerun-links.ts'
-import { inDisplayZone } from '../tasks/parts/verdict.ts'
 import {
+  formatSelection,
   isActive,
   type Operation,
   operationPill,
@@ -24,11 +24,23 @@ const watchedMax = 5
 /** The last known state of each operation that is shown, by id. */
 const watched = new Map<string, Operation>()
 
+/** The ids of the operations whose end `runAction` reports in this tab. */
+const ownIds = new Set<string | undefined>()
+
 /**
- * Adds or updates an operation in the list. `subject` is a readable description of the affected
- * tasks, which is shown from then on instead of the operation's filter.
+ * Shows an operation that this tab has started. `subject` is a readable description of the affected
+ * tasks, which is shown instead of the operation's filter.
  */
 export function watchOperation(operation: Operation, subject?: string): void {
+  ownIds.add(operation.operationId)
+  update(operation, subject)
+}
+
+/** An operation that fails before any change is a refusal, which its form or a notice has shown. */
+const isOwnRefusal = ({ operationId, error, succeededCount }: Operation): boolean =>
+  ownIds.has(operationId) && error !== undefined && succeededCount === undefined
+
+function update(operation: Operation, subject?: string): void {
   const id = operation.operationId ?? ''
   const selection = subject ?? watched.get(id)?.selection
   watched.set(id, { ...operation, ...(selection && { selection }) })
@@ -43,7 +55,9 @@ export function OperationProgress(
   const { namespace } = route
   const isOfPage = ({ kind }: Operation): boolean =>
     String(kind).endsWith('_SCHEDULES') === (route.page === 'schedules')
-  const shown = [...watched.values()].filter((one) => one.namespace === namespace && isOfPage(one))
+  const shown = [...watched.values()].filter(
+    (one) => one.namespace === namespace && isOfPage(one) && !isOwnRefusal(one),
+  )
   const everyMs = shown.some(isActive) ? 1_000 : 5_000
   const { reload } = useLive(`progress ${namespace}`, everyMs, (signal) =>
     refresh(namespace, signal),
@@ -73,7 +87,7 @@ export function OperationProgress(
         'div',
         { class: 'told', role: 'status' },
         progressText(operation),
-        operation.selection && noteLine(inDisplayZone(operation.selection)),
+        operation.selection && noteLine(formatSelection(operation.selection)),
       ),
       progressBar(operation),
       operationCopiesLink(route, operation),
@@ -95,7 +109,7 @@ async function refresh(namespace: string, signal: AbortSignal): Promise<void> {
     const hasEnded = isActive(known) && !active.some(({ operationId }) => operationId === id)
     if (!hasEnded || known.namespace !== namespace) continue
     const { operation } = await get<'GetOperationResponse'>(path`/v1/operations/${id}`, {}, signal)
-    watchOperation(operation ?? known)
+    update(operation ?? known)
   }
-  for (const operation of active) watchOperation(operation)
+  for (const operation of active) update(operation)
 }

@@ -37,8 +37,8 @@ async function listBackups(location: string): Promise<{ readonly backups?: Backu
   try {
     return { backups: await listAll<Backup>(at, 'backups', { location }) }
   } catch (error) {
-    const isNowhere = error instanceof ApiError && error.message.includes('without backup.location')
-    if (isNowhere) return {}
+    if (location === '' && error instanceof ApiError && error.violations[0]?.field === 'location')
+      return {}
     throw error
   }
 }

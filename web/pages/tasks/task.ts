@@ -14,13 +14,12 @@ import {
   pendingPage,
   pill,
   resourceLink,
-  relativeTime,
 } from '#web/controls/controls'
 import { durationMs, formatSpan, targetText } from '#web/text/format'
 import { usePageSubject } from '#web/browser/page-subject'
 import { JsonButton } from '#web/controls/json-view'
 import { useLive } from '#web/api/live'
-import type { Message, Task } from '#web/messages'
+import type { Task } from '#web/messages'
 import { describeNewerFields } from '#web/resources/table-settings'
 import { linkTo, type Route } from '#web/browser/route'
 import { schedctl } from '#web/text/schedctl'
@@ -28,10 +27,10 @@ import type { PageProps } from '#web/api/session'
 import { pairLines } from '#web/controls/form-input'
 import { formatTaskTitle, taskTitle } from './parts/cells.ts'
 import { listChildGroups, findActiveWait } from './parts/family.ts'
-import { describeRepeat, TaskActions } from './parts/task-actions.ts'
+import { TaskActions } from './parts/task-actions.ts'
 import { originalLink, taskCopiesLink } from './parts/rerun-links.ts'
 import { renderRequest, timeline } from './parts/timeline.ts'
-import { inDisplayZone, verdict } from './parts/verdict.ts'
+import { verdict } from './parts/verdict.ts'
 import { NewTask } from './new-task-on-demand.ts'
 import { Chain, loadChain } from './task-chain.ts'
 import { Children } from './task-children.ts'
@@ -74,14 +73,6 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
   const duplicate = (): void => setOriginal(task)
   const command = schedctl('task get', [id], { namespace, output: 'json' })
-  const repeatWarning = describeRepeat({
-    hasSucceededLate: explanations.some(({ code }) => code === 'LATE_SUCCESS'),
-    isSuperseded: explanations.some(({ code }) => code === 'SUPERSEDED'),
-    hasCallerMovedOn: explanations.some(({ code }) => code?.startsWith('CALLER_')),
-    hasCancelledCall: explanations.some(({ code }) => code === 'CALL_CANCELLED'),
-    isOutcomeForgotten: explanations.some(({ code }) => code === 'OUTCOME_FORGOTTEN'),
-    mayHaveCompensated: explanations.some(({ code }) => code === 'MAY_HAVE_COMPENSATED'),
-  })
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined
   const endsChain = steps?.at(-1)?.taskId === id
   // The children that the last step of a chain has waited for are the other steps.
@@ -104,7 +95,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
           task,
           after: reload,
           duplicate,
-          repeatWarning,
+          codes: explanations.map(({ code = '' }) => code),
         }),
     ],
     errorAlert(error),
@@ -190,18 +181,6 @@ function attemptsText(task: Task): string {
   return maxAttempts > 0 ? `${attemptCount} of ${maxAttempts}` : `${attemptCount}`
 }
 
-export function labelText(labels: Readonly<Record<string, string | undefined>>): string {
+function labelText(labels: Readonly<Record<string, string | undefined>>): string {
   return pairLines(labels).join(', ')
-}
-
-export function renderExplanations(
-  explanations: readonly Message<'Explanation'>[],
-): ComponentChildren {
-  return h(
-    'ol',
-    { class: 'story' },
-    explanations.map(({ code, message = '', time }, i) =>
-      h('li', { key: `${code}${i}` }, inDisplayZone(message), ' ', time && relativeTime(time)),
-    ),
-  )
 }

@@ -4,6 +4,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { ApiError, changeAfterDryRun, path, post, readWithBody, remove } from '#web/api/api'
+import { plainMessage } from '#web/api/plain-message'
 import { Action, type ActionProps, Menu } from '#web/controls/controls'
 import { type Field, Form, type FormProps, type Values } from '#web/controls/form'
 import { toBase64, formatEnum } from '#web/text/format'
@@ -22,47 +23,26 @@ import { detectContentType } from './work-settings.ts'
 
 interface ActionsProps extends PageProps {
   readonly task: Task
-  readonly repeatWarning: string | undefined
+  /** The codes of the server's explanations of the task. */
+  readonly codes: readonly string[]
   readonly usableSignal: string | undefined
   readonly after: () => Promise<void>
   readonly duplicate: () => void
 }
 
-/** Says why a retry of a dead letter would repeat work or do unwanted work, if it would. */
-export function describeRepeat(facts: {
-  readonly hasSucceededLate: boolean
-  readonly isSuperseded: boolean
-  readonly hasCallerMovedOn: boolean
-  readonly mayHaveCompensated: boolean
-  readonly hasCancelledCall: boolean
-  readonly isOutcomeForgotten: boolean
-}): string | undefined {
-  if (facts.hasSucceededLate) {
-    return 'This task did succeed, but reported it too late. A retry repeats its work.'
-  }
-  if (facts.hasCallerMovedOn) {
-    return 'The job that called this one has moved on. A retry does work that it has given up.'
-  }
-  if (facts.hasCancelledCall) return 'A retry repeats a call that somebody has cancelled.'
-  if (facts.mayHaveCompensated) {
-    return (
-      'This job took steps after a failure, and may have compensated. A retry keeps its finished ' +
-      'steps. To start it afresh, use "Edit and retry" with a new idempotency key.'
-    )
-  }
-  if (facts.isOutcomeForgotten) {
-    return 'An attempt may have succeeded, and is too old for a receiver to drop the repeat.'
-  }
-  if (!facts.isSuperseded) return undefined
-  return 'A rerun has taken over the work of this task. A retry may repeat that work.'
-}
+/** The server refuses a harmful retry, and says why. It allows this one, so we have to ask. */
+export const movedOnQuestion =
+  'The job that called this one has moved on. A retry does work that it has given up.'
+
+const hazardCodes =
+  /^(?:LATE_SUCCESS|SUPERSEDED|(?:CALLER|MAY_HAVE)_COMPENSATED|CALL_CANCELLED|OUTCOME_FORGOTTEN)$/
 
 async function describeRerun(task: Task): Promise<string> {
   const at = `${pathOf(task)}:rerun`
   const { warnings = [] } = await readWithBody<'RerunTaskResponse'>(at, { validateOnly: true })
   return [
     'A copy with a new id and idempotency key does the work again, and so do any jobs that it starts.',
-    ...warnings.map(({ message }) => sentence(message)),
+    ...warnings.map(({ message }) => sentence(plainMessage(message))),
   ].join(' ')
 }
 
@@ -70,7 +50,7 @@ const pathOf = ({ namespace = '', taskId = '' }: Task): string =>
   path`/v1/namespaces/${namespace}/tasks/${taskId}`
 
 export function TaskActions(props: ActionsProps): ComponentChildren {
-  const { route, session, task, after, duplicate, repeatWarning, usableSignal } = props
+  const { route, session, task, after, duplicate, codes, usableSignal } = props
   const { namespace } = route
   const { queue: queues = [] } = useSuggestions(namespace)
   const [form, setForm] = useState<Omit<FormProps, 'close'>>()
@@ -97,6 +77,8 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
         task.snoozed && task.steps?.sleepingCount ? 'End the sleep' : 'Run now',
         'The task is due now.',
       )
+  const isHarmful = codes.some((code) => hazardCodes.test(code))
+  const question = !isHarmful && codes.includes('CALLER_MOVED_ON') ? movedOnQuestion : undefined
   const awaitsSignal = usableSignal !== undefined
   // Such a job would only replay its steps, and wait again.
   const isRunFutile = awaitsSignal && task.snoozed && !task.steps?.sleepingCount
@@ -108,10 +90,9 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
       !isBehindOthers && [
         h(Action, {
           ...action('retry', 'Retry', 'Retrying the task.'),
-          ...(repeatWarning ? { question: repeatWarning } : { isMain: true }),
+          ...(question ? { question } : { isMain: !isHarmful }),
         }),
-        mayRedrive &&
-          opener('Edit and retry', () => setForm(editForm(task, queues, repeatWarning))),
+        mayRedrive && opener('Edit and retry', () => setForm(editForm(task, queues, question))),
       ],
     isBehindOthers
       ? h(Action, { ...runNow, question: runQuestion(task) })

@@ -7,6 +7,7 @@ import { skipText, formatSpan, formatEnum } from '#web/text/format'
 import type { Message, Task } from '#web/messages'
 import { linkTo, type Route } from '#web/browser/route'
 import { dateTime } from '#web/text/zone'
+import { plainMessage } from '#web/api/plain-message'
 import { progressText } from './attempt-log.ts'
 import { hasFailedWaiting, hasRun, findActiveWait, waitText } from './family.ts'
 import { sentence, nameTaskState } from './words.ts'
@@ -43,7 +44,7 @@ export function verdict(
   const repeats = explanations.filter(
     ({ code = '' }) => code === 'LATE_SUCCESS' || repairCodes.has(code),
   )
-  const lines = [...reasons, ...repeats.map(({ message = '' }) => message)]
+  const lines = [...reasons, ...repeats.map(({ message }) => plainMessage(message))]
     .filter(Boolean)
     .map((text) => h('p', null, sentence(inDisplayZone(text))))
   const text = h('div', { class: 'verdict' }, h('strong', null, headline), lines)
