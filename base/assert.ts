@@ -5,15 +5,20 @@ export class AssertionFailure extends Error {
   override readonly name = 'AssertionFailure'
 }
 
-/** Throws unless `condition` holds. `detail` is evaluated only on failure. */
+/**
+ * Throws unless `condition` holds. A `detail` that is costly to build is passed as a function. A
+ * plain value is cheaper where it will do, because each call of the caller allocates the closure.
+ */
 export function assert(
   condition: boolean,
   message: string,
-  detail?: () => unknown,
+  detail?: string | number | object | (() => unknown),
 ): asserts condition {
   if (condition) return
-  const extra = detail === undefined ? '' : `: ${JSON.stringify(detail())}`
-  throw new AssertionFailure(message + extra)
+  const shown: unknown = typeof detail === 'function' ? detail() : detail
+  throw new AssertionFailure(
+    detail === undefined ? message : `${message}: ${JSON.stringify(shown)}`,
+  )
 }
 
 /** Marks a branch that the compiler proves dead. It runs only if a value contradicts its type. */

@@ -169,11 +169,8 @@ export function changeTask(
   to: TaskState,
   change: (task: TaskRecord) => void,
 ): void {
-  assert(
-    tasks.isLegalTransition(task.state, to) || tasks.isUncancel(task, to),
-    'a legal transition',
-    () => [task.key, task.state, to],
-  )
+  const isLegal = tasks.isLegalTransition(task.state, to) || tasks.isUncancel(task, to)
+  if (!isLegal) assert(false, 'a legal transition', [task.key, task.state, to])
   const was = state.tasks.beforeChange(task)
   const { lease: wasLease, state: wasState, attempts, nextAttemptAtMs, extra } = task
   const wasDefinition = task.definition
@@ -240,7 +237,7 @@ function holdAtBarrier(state: State, task: TaskRecord): void {
  * already ended, so no event is emitted, and the etag that the cancel returned stays valid.
  */
 export function dropLease(state: State, task: TaskRecord): void {
-  assert(tasks.hasEnded(task), 'only an ended task gives up a lease in silence', () => task.key)
+  assert(tasks.hasEnded(task), 'only an ended task gives up a lease in silence', task.key)
   state.tasks.beforeChange(task)
   state.leases.remove(task.number)
   task.lease = undefined
@@ -406,7 +403,7 @@ export function storeTask(state: State, task: TaskRecord): void {
 
 /** Removes an ended task without a trace. Commands use `removeTask`, which keeps a run's outcome. */
 export function discardTask(state: State, task: TaskRecord): void {
-  assert(tasks.hasEnded(task), 'only an ended task is removed', () => task.key)
+  assert(tasks.hasEnded(task), 'only an ended task is removed', task.key)
   if (task.lease !== undefined) dropLease(state, task)
   state.observer?.beforeTaskRemoval(task)
   eraseTask(state, task)

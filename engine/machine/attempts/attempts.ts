@@ -79,12 +79,12 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
 ): Outcome & { readonly stale: readonly number[] } {
   const granted: number[] = []
   const stale: number[] = []
-  for (const [position, report] of reports.entries()) {
+  reports.forEach((report, position) => {
     const held = state.leases.get(report.task)
     const inForce = held?.sessionId === sessionId && held.token === report.token
     if (held === undefined || !inForce) {
       stale.push(position)
-      continue
+      return
     }
     const task = readLeasedTask(state, held.key)
     if (hasEnded(task)) {
@@ -92,11 +92,11 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
       // shows that the handler has now stopped, so the lease can end (LEASE-7).
       if ('outcome' in report) dropLease(state, task)
       stale.push(position)
-      continue
+      return
     }
     apply(state, task, report)
     granted.push(position)
-  }
+  })
   return { ...ok(0), granted, stale }
 }
 
@@ -582,6 +582,6 @@ type LeasedRecord = TaskRecord & { readonly lease: Lease }
 
 function readLeasedTask(state: State, key: string): LeasedRecord {
   const task = state.tasks.read(key)
-  assert(task?.lease !== undefined, 'LEASE-5: an indexed lease is in its task', () => key)
+  assert(task?.lease !== undefined, 'LEASE-5: an indexed lease is in its task', key)
   return task as LeasedRecord
 }

@@ -65,7 +65,7 @@ function tryGrant(
   // The task's previous attempt was granted and ended within this same entry. A second grant would
   // reuse its fencing token (LEASE-2).
   if (lastToken === token) return false
-  assert(lastToken < token, 'LEASE-2: tokens grow', () => ({ key, lastToken, token }))
+  assert(lastToken < token, 'LEASE-2: tokens grow', key)
   correctDueTimeIfAhead(state, task)
   if (isSuspended(task)) {
     recheckSilentCalls(state, task)

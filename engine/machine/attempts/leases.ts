@@ -74,7 +74,7 @@ export class LeaseIndex {
   add(task: TaskRecord): void {
     const { lease, key, number } = task
     assert(lease !== undefined, 'the task has a lease')
-    assert(!this.#byTask.has(number), 'LEASE-1: a task has at most one lease', () => key)
+    assert(!this.#byTask.has(number), 'LEASE-1: a task has at most one lease', key)
     const { sessionId, token, attempt, deadlineMs } = lease
     const scopes = listScopes(task, this.#queues.buildNames(key, task.definition.queue))
     const isOverrunning = lease.overrun === 'BEGUN'
@@ -88,7 +88,7 @@ export class LeaseIndex {
       isOverrunning,
       scopes,
     })
-    for (const scope of scopes) this.#changeCount(scope, 1)
+    scopes.forEach(this.#increase)
     this.listener?.leaseAdded(task, scopes)
     const ofSession = this.#bySession.get(sessionId)
     if (ofSession === undefined) this.#bySession.set(sessionId, new Set([number]))
@@ -97,14 +97,17 @@ export class LeaseIndex {
 
   remove(task: number): void {
     const held = this.#byTask.get(task)
-    assert(held !== undefined, 'the lease is in the index', () => task)
+    assert(held !== undefined, 'the lease is in the index', task)
     this.#byTask.delete(task)
-    for (const scope of held.scopes) this.#changeCount(scope, -1)
+    held.scopes.forEach(this.#decrease)
     const ofSession = this.#bySession.get(held.sessionId)
     ofSession?.delete(task)
     if (ofSession?.size === 0) this.#bySession.delete(held.sessionId)
     this.listener?.leaseRemoved(held, held.scopes)
   }
+
+  readonly #increase = (scope: string): void => this.#changeCount(scope, 1)
+  readonly #decrease = (scope: string): void => this.#changeCount(scope, -1)
 
   #changeCount(scope: string, change: number): void {
     const count = this.countAt(scope) + change
@@ -156,10 +159,9 @@ export class LeaseIndex {
 function listScopes(task: TaskRecord, names: QueueNames): readonly string[] {
   const { extra } = task.definition
   if (extra === undefined) return names
-  const scopes = [...names]
-  const [, queue] = names
-  if (extra.concurrencyKey !== undefined) scopes.push(childKey(queue, extra.concurrencyKey))
+  const { concurrencyKey } = extra
+  const scopes =
+    concurrencyKey === undefined ? names : [names[0], names[1], childKey(names[1], concurrencyKey)]
   const order = qualifyOrderingKey(task)
-  if (order !== undefined) scopes.push(order)
-  return scopes
+  return order === undefined ? scopes : [...scopes, order]
 }

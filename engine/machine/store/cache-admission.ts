@@ -20,11 +20,17 @@ export function cacheIfNear(
   task: TaskRecord,
   { untilMs, slab }: { readonly untilMs: number; readonly slab: Slab },
 ): boolean {
-  const { definition, attempts, lease, origin, extra } = task
+  const { lease, origin, extra } = task
   if (isWaiting(task) ? task.nextAttemptAtMs >= untilMs : lease === undefined) return false
   // Callbacks, digests and skipped ranges are rare, and would keep the bytes of another record or
   // of many log entries alive.
   if ((extra?.cause ?? extra?.collected ?? origin?.run?.times) !== undefined) return false
+  copyTaskBytes(task, slab)
+  return true
+}
+
+function copyTaskBytes(task: TaskRecord, slab: Slab): void {
+  const { definition, attempts } = task
   const copy: Copy = (bytes) => slab.copy(bytes)
   // Copy only if that frees memory, so that a run keeps sharing the bytes of its schedule's
   // template.
@@ -38,7 +44,6 @@ export function cacheIfNear(
       ...(one.earlierTarget && { earlierTarget: copy(one.earlierTarget) }),
     }))
   }
-  return true
 }
 
 /**

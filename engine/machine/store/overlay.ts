@@ -162,7 +162,7 @@ export class Overlay<
 
   unpin(key: string): void {
     const slot = this.#slots.get(key)
-    assert(slot !== undefined && slot.round > 0, 'only a pinned key is unpinned', () => key)
+    assert(slot !== undefined && slot.round > 0, 'only a pinned key is unpinned', key)
     this.#removeFromPinned(slot)
     if (isClean(slot)) this.#drop(slot)
   }
@@ -176,7 +176,7 @@ export class Overlay<
   insert(record: R): D {
     const { key } = record
     const found = this.#slots.get(key)
-    assert(found?.record === undefined, 'an inserted key is absent', () => key)
+    assert(found?.record === undefined, 'an inserted key is absent', key)
     const slot = found ?? this.#newSlot(key, record)
     slot.record = record
     if (slot.dirty === undefined) return this.#markDirty(slot, record, false)
@@ -190,7 +190,7 @@ export class Overlay<
     const slot = this.#slots.get(record.key) ?? this.#newSlot(record.key, record)
     const { dirty, frozen } = slot
     if (dirty !== undefined) {
-      assert(dirty.record === record, 'there is one live object per record', () => record.key)
+      assert(dirty.record === record, 'there is one live object per record', record.key)
       return dirty.putDue as D
     }
     if (frozen?.record === record) frozen.record = { ...record }
@@ -228,7 +228,7 @@ export class Overlay<
    */
   afterChange(record: R): D {
     const change = this.#slots.get(record.key)?.dirty
-    assert(change !== undefined, 'a changed record is dirty', () => record.key)
+    assert(change !== undefined, 'a changed record is dirty', record.key)
     const bytes = Math.max(this.#kind.bytesOf(record), change.storedBytes)
     this.#dirtyBytes += bytes - change.bytes
     change.bytes = bytes
@@ -253,16 +253,16 @@ export class Overlay<
   freeze(): Change<R, P, T>[] {
     assert(this.#frozen === undefined, 'flushes do not overlap')
     const changes: Change<R, P, T>[] = []
-    for (const slot of this.#dirty) {
+    this.#dirty.forEach((slot) => {
       const change = slot.dirty as Unwritten<R, P, T>
       slot.frozen = change
       slot.dirty = undefined
       // A record that was created and removed since the last flush needs no write (OVERLAY-2).
       if (change.record !== undefined || change.isStored) changes.push(change)
-      if (!isSameRow(change.removeDue, change.putDue)) continue
+      if (!isSameRow(change.removeDue, change.putDue)) return
       change.removeDue = undefined
       change.putDue = undefined
-    }
+    })
     this.#frozen = this.#dirty
     this.#dirty = []
     this.#dirtyBytes = 0
@@ -274,20 +274,20 @@ export class Overlay<
    */
   confirmFlush(): void {
     assert(this.#frozen !== undefined, 'a flush is under way')
-    for (const slot of this.#frozen) {
+    this.#frozen.forEach((slot) => {
       const { record, dirty } = slot
       slot.frozen = undefined
-      if (dirty !== undefined) continue
+      if (dirty !== undefined) return
       if (slot.round > 0) {
         // An update may have made the record larger than the size that was reserved for its pin.
         const fits = record !== undefined && this.#kind.bytesOf(record) <= slot.heldBytes
         if (!fits || !this.#kind.keep(record)) this.unpin(slot.key)
-        continue
+        return
       }
       const isKept = record !== undefined && this.#hasRoomFor(record) && this.#kind.keep(record)
       if (isKept) this.#addToCache(slot, record)
       else this.#drop(slot)
-    }
+    })
     this.#frozen = undefined
   }
 
@@ -317,15 +317,15 @@ export class Overlay<
     for (const slot of this.#slots.values()) {
       const { key, record, dirty, round } = slot
       const isCached = isClean(slot) && round === 0
-      assert(isCached === this.#isCached(slot), 'a record is changed, pinned or cached', () => key)
+      assert(isCached === this.#isCached(slot), 'a record is changed, pinned or cached', key)
       const bytes = record === undefined ? 0 : this.#kind.bytesOf(record)
       if (isCached) cleanBytes += bytes
       if (round > 0) pinnedBytes += slot.heldBytes
       if (dirty === undefined) continue
       dirtyBytes += Math.max(bytes, dirty.storedBytes)
-      assert(dirty.record === record, 'OVERLAY-1: the newest wins', () => key)
+      assert(dirty.record === record, 'OVERLAY-1: the newest wins', key)
       const due = record === undefined ? undefined : this.#kind.timerOf(record)
-      assert(isSameRow(dirty.putDue, due), 'a change knows the timer of its record', () => key)
+      assert(isSameRow(dirty.putDue, due), 'a change knows the timer of its record', key)
     }
     assert(dirtyBytes === this.#dirtyBytes, 'dirtyBytes is the sum of its entries')
     assert(cleanBytes === this.#cleanBytes, 'the cache knows its bytes')

@@ -276,15 +276,13 @@ export const timerShape: DueRow = { dueMs: 0.5, number: 0.5, kind: 'FIRE', prior
 export function timerOfTask(task: TaskRecord): DueRow {
   const kind = timerKind(task)
   const isFire = kind === 'FIRE'
-  const row = {
-    dueMs: timerDueMs(task),
-    number: task.number,
-    kind,
-    priority: isFire ? laneOf(task.definition) : 0,
-    key: task.key,
-  }
+  const { number, key } = task
+  const dueMs = timerDueMs(task)
+  const priority = isFire ? laneOf(task.definition) : 0
   const extra = isFire ? buildDueExtra(task) : undefined
-  return extra === undefined ? row : { ...row, extra }
+  return extra === undefined
+    ? { dueMs, number, kind, priority, key }
+    : { dueMs, number, kind, priority, key, extra }
 }
 
 /** Builds the fairness and ordering data for a task's timer. Most tasks have none. */
@@ -292,7 +290,8 @@ export function buildDueExtra(task: TaskRecord): DueExtra | undefined {
   const { queue, extra, fireAtMs: atMs } = task.definition
   if (extra === undefined) return undefined
   const { fairness, concurrencyKey = '' } = extra
-  const { key: fairnessKey, weight } = fairness ?? { key: concurrencyKey, weight: 1 }
+  const fairnessKey = fairness?.key ?? concurrencyKey
+  const weight = fairness?.weight ?? 1
   const orderingKey = qualifyOrderingKey(task)
   if (orderingKey === undefined)
     return fairnessKey === '' ? undefined : { queue, fairnessKey, weight }
@@ -376,7 +375,8 @@ export function isTimerOf(task: TaskRecord, row: DueRow): boolean {
 function isSameExtra(a: DueExtra | undefined, b: DueExtra | undefined): boolean {
   if (a === undefined || b === undefined) return a === b
   if (a.queue !== b.queue || a.fairnessKey !== b.fairnessKey || a.weight !== b.weight) return false
-  const [own, other] = [a.turn, b.turn]
+  const { turn: own } = a
+  const { turn: other } = b
   if (own === undefined || other === undefined) return own === other
   if (own.orderingKey !== other.orderingKey || own.atMs !== other.atMs) return false
   return own.isBetween === other.isBetween

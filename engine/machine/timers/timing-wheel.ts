@@ -117,7 +117,7 @@ export class TimingWheel {
 
   insert(row: DueRow, owner: MemoryAccount | string = ''): void {
     const { dueMs } = row
-    assert(Number.isSafeInteger(dueMs) && dueMs >= 0, 'a due time is a timestamp', () => row)
+    assert(Number.isSafeInteger(dueMs) && dueMs >= 0, 'a due time is a timestamp', row)
     const timer = this.#allocate()
     this.#times[timer * 3] = dueMs
     this.#times[timer * 3 + 1] = row.number

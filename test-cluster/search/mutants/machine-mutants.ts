@@ -298,10 +298,10 @@ export const machineMutants: readonly Mutant[] = [
     id: 'due-row-left-behind',
     rule: 'TASK-2',
     file: 'engine/machine/store/overlay.ts',
-    find: 'if (!isSameRow(change.removeDue, change.putDue)) continue',
+    find: 'if (!isSameRow(change.removeDue, change.putDue)) return',
     replace:
       'if (!isSameRow(change.removeDue, change.putDue)) {\n' +
-      '  change.removeDue = undefined\n  continue\n}',
+      '  change.removeDue = undefined\n  return\n}',
     effect: 'old timers pile up on disk for ever',
   },
   {
@@ -316,10 +316,10 @@ export const machineMutants: readonly Mutant[] = [
     id: 'due-row-not-stored',
     rule: 'S-12',
     file: 'engine/machine/store/overlay.ts',
-    find: 'if (!isSameRow(change.removeDue, change.putDue)) continue',
+    find: 'if (!isSameRow(change.removeDue, change.putDue)) return',
     replace:
       'if (!isSameRow(change.removeDue, change.putDue)) {\n' +
-      '  if (change.removeDue !== undefined) change.putDue = undefined\n  continue\n}',
+      '  if (change.removeDue !== undefined) change.putDue = undefined\n  return\n}',
     effect: 'a task that changed has no timer after a restart: it never fires',
   },
   {
