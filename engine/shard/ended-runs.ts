@@ -20,13 +20,13 @@ export class EndedRuns {
       this.counts.clear()
       this.belowThreshold.clear()
     }
-    for (const { type, key, state } of events) {
+    events.forEach(({ type, key, state }) => {
       // An update may have lowered the number of runs to keep, so force a check of the schedule.
       if (type === 'SCHEDULE_UPDATED') this.add(key, Infinity)
-      if (state === undefined || !taskStates[state].isTerminal) continue
+      if (state === undefined || !taskStates[state].isTerminal) return
       const schedule = parseOccurrenceKey(key)
       if (schedule !== undefined) this.add(schedule, 1)
-    }
+    })
   }
 
   add(scheduleKey: string, count: number): void {

@@ -83,11 +83,13 @@ export class EntrySummary {
     events: readonly MachineEvent[] = [],
   ) {
     this.atMs = atMs
-    for (const measurement of measurements) this.#add(measurement)
-    for (const event of events) if (isWrite(event)) this.#addWrite(event.key)
+    measurements.forEach((measurement) => this.#add(measurement))
+    events.forEach((event) => this.#addIfWrite(event))
   }
 
-  #addWrite(key: string): void {
+  #addIfWrite(event: MachineEvent): void {
+    if (!isWrite(event)) return
+    const { key } = event
     const last = this.writes.at(-1)
     if (last !== undefined && key.startsWith(last.kind)) last.count += 1
     else this.writes.push({ kind: siblingKey(key, ''), count: 1 })
@@ -212,9 +214,14 @@ function findGroup(groups: AttemptGroup[], host: string, outcome: AttemptOutcome
 }
 
 function increase<Kind>(counts: Counted<Kind>[], kind: Kind, count: number): void {
-  const found = counts.find((counted) => counted.kind === kind)
+  const last = counts.at(-1)
+  const found = last?.kind === kind ? last : findCount(counts, kind)
   if (found === undefined) counts.push({ kind, count })
   else found.count += count
+}
+
+function findCount<Kind>(counts: readonly Counted<Kind>[], kind: Kind): Counted<Kind> | undefined {
+  return counts.find((counted) => counted.kind === kind)
 }
 
 function emptyQueueSummary(name: string): QueueSummary {

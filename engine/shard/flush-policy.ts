@@ -50,10 +50,10 @@ export class FlushPolicy {
     if (dirty.dirtyCount > 0) since.dirtyMs ??= nowMs
     since.entryCount += 1
     since.bytes += weights.entry + logBytes * weights.logByte + events.length * weights.event
-    for (const { type, attempt } of events) {
+    events.forEach(({ type, attempt }) => {
       const isPlain = type !== 'TASK_CREATED' && type !== 'TASK_UPDATED' && type !== 'TASK_REDRIVEN'
       if (!isPlain || attempt > 1) since.wideCount += 1
-    }
+    })
     const heldBytes = since.bytes + dirty.dirtyBytes + dirty.dirtyCount * weights.record
     this.#node.heldBytes += heldBytes - since.heldBytes
     since.heldBytes = heldBytes

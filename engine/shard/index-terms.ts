@@ -93,7 +93,7 @@ export function computeStateTerms(namespace: string, part: IndexedPart): number[
     const kind = hasEnded(part) ? 'unsuccessfulChildren' : 'unfinishedChildren'
     terms.push(indexTermOf[kind](namespace, link.parentKey))
   }
-  if (hasEnded({ state })) return terms
+  if (hasEnded(part)) return terms
   if (extra?.concurrencyKey !== undefined) terms.push(indexTermOf.keyed(namespace, queue))
   addConnection(terms, namespace, definition)
   for (const callback of extra?.callbacks ?? [])

@@ -18,20 +18,20 @@ export function updatePayloadBytes(
   changes: readonly RecordChange[],
 ): NamespaceBytes {
   const sums = new Map(before)
-  for (const change of changes) {
-    if (change.type !== 'task') continue
+  changes.forEach((change) => {
+    if (change.type !== 'task') return
     const { key, stored, record } = change
     const isSameSpec = stored !== undefined && stored.definition === record?.definition
     const hasSameSteps =
       stored?.extra?.steps === record?.extra?.steps &&
       stored?.extra?.earlySignals === record?.extra?.earlySignals
-    if (isSameSpec && hasSameSteps && stored.extra?.collected === record.extra?.collected) continue
+    if (isSameSpec && hasSameSteps && stored.extra?.collected === record.extra?.collected) return
     const was = stored === undefined ? 0 : measurePayload(stored)
     const is = record === undefined ? 0 : measurePayload(record)
-    if (was === is) continue
+    if (was === is) return
     const namespace = namespaceOf(key)
     sums.set(namespace, (sums.get(namespace) ?? 0) + is - was)
-  }
+  })
   return [...sums].filter(([, bytes]) => bytes !== 0)
 }
 

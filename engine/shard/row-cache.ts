@@ -173,10 +173,10 @@ export class RowCache implements RecordLoader {
 
   /** Drops the rows that a flush has replaced, and tells the machine that it has ended (READ-3). */
   confirmFlush(changes: readonly RecordChange[]): void {
-    for (const { type, key } of changes) {
+    changes.forEach(({ type, key }) => {
       const row = this.#tables[type].get(key)
       if (row !== undefined) this.#budget.drop(row)
-    }
+    })
     this.machine.changesWritten()
   }
 

@@ -30,11 +30,13 @@ export function indexChange(index: IndexWriter, change: TaskChange, format: Stat
     if (stored !== undefined) had.push(created)
     if (record !== undefined) has.push(created)
   }
-  for (const term of had) {
+  for (let at = 0; at < had.length; at += 1) {
+    const term = had[at] as number
     const stays = isSame && has.includes(term)
     if (!stays) index.remove(term, stored?.number ?? 0)
   }
-  for (const term of has) {
+  for (let at = 0; at < has.length; at += 1) {
+    const term = has[at] as number
     const existed = isSame && had.includes(term)
     if (!existed) index.add(term, record?.number ?? 0, key)
   }

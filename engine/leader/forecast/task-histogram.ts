@@ -111,8 +111,8 @@ export class TaskHistogram {
 
   /** Corrects the counts for the changes of a flush. Called after they have been written. */
   flushed(changes: readonly RecordChange[]): void {
-    for (const change of changes) {
-      if (change.type !== 'task') continue
+    changes.forEach((change) => {
+      if (change.type !== 'task') return
       const { key, stored, record, removeDue, putDue } = change
       const before = stored?.definition.queue ?? ''
       const after = record?.definition.queue ?? ''
@@ -120,17 +120,17 @@ export class TaskHistogram {
       if (putDue?.kind === 'FIRE') this.#correct(putDue, after, 1)
       // A task that only moves to another queue keeps its row in the due index, so the lines above
       // miss it.
-      if (putDue !== undefined || before === after || record === undefined) continue
-      if (!waitingStates.includes(record.state) || isBlocked(record)) continue
+      if (putDue !== undefined || before === after || record === undefined) return
+      if (!waitingStates.includes(record.state) || isBlocked(record)) return
       const task = { key, number: record.number, dueMs: record.nextAttemptAtMs }
       this.#correct(task, before, -1)
       this.#correct(task, after, 1)
-    }
+    })
   }
 
   #correct({ key, number, dueMs }: DueTask, queueId: string, by: number): void {
     if (dueMs >= this.#boundMs) return
-    const [namespace, queue] = this.#namer.buildNames(key, queueId)
+    const { 0: namespace, 1: queue } = this.#namer.buildNames(key, queueId)
     if (!this.#isInSampledSpan(number, dueMs, queue)) this.counts.add(queue, dueMs, by)
     else this.sampled.add(namespace, this.sampled.isSampled(number) ? queue : undefined, dueMs, by)
   }

@@ -35,7 +35,7 @@ export class QueueCounters {
     this.created += queue.createdCount
     this.retries += queue.retriedCount
     for (const { delayMs, count } of queue.starts) this.delay.observe(delayMs, count)
-    for (const durationMs of queue.durationsMs) this.duration.observe(durationMs)
+    queue.durationsMs.forEach((durationMs) => this.duration.observe(durationMs))
     for (const { outcome, count } of queue.attempts) increase(this.attempts, outcome, count)
     for (const { kind, count } of queue.released) increase(this.attempts, kind, count)
     for (const { kind, count } of queue.repeated) increase(this.repeated, kind, count)

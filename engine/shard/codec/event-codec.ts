@@ -106,7 +106,7 @@ function packEvents(entries: readonly EntryEvents[]): Uint8Array {
   let last = noEvent
   for (const { index, events } of entries) {
     let beginsEntry: number = has.index
-    for (const event of events) {
+    events.forEach((event) => {
       const { atMs, attempt, queue, message, shard } = event
       const changed =
         beginsEntry |
@@ -121,7 +121,7 @@ function packEvents(entries: readonly EntryEvents[]): Uint8Array {
       out.text(event.key)
       last = event
       beginsEntry = 0
-    }
+    })
   }
   return out.lend()
 }

@@ -67,7 +67,7 @@ export function splitSpec(spec: Uint8Array): SpecParts {
   }
   for (const reader = protobuf.Reader.create(spec); reader.pos < reader.len;) {
     const tag = reader.uint32()
-    if (tag === tags.target) parts.webhook = findProtoField(reader.bytes(), tags.webhook)
+    if (tag === tags.target) parts.webhook = readNestedField(reader, tags.webhook)
     else if (tag === tags.payload) parts.payload = reader.bytes()
     else if (tag === tags.contentType) parts.contentType = reader.string()
     else if (tag === tags.traceContext) {
@@ -125,17 +125,19 @@ interface SearchableFields {
 const nothing: SearchableFields = { target: '', labels: [] }
 
 export function readSearchableFields(spec: Uint8Array): SearchableFields {
-  return unlessMalformed(nothing, () => {
-    let target = ''
-    const labels: (readonly [string, string])[] = []
-    for (const reader = protobuf.Reader.create(spec); reader.pos < reader.len;) {
-      const tag = reader.uint32()
-      if (tag === tags.target) target = readTargetName(reader.bytes())
-      else if (tag === tags.labels) labels.push(readStringPair(reader.bytes()))
-      else reader.skipType(tag & 7)
-    }
-    return { target, labels }
-  })
+  return scanSpec(spec, findSearchableFields) ?? nothing
+}
+
+function findSearchableFields(reader: protobuf.Reader): SearchableFields {
+  let target = ''
+  const labels: (readonly [string, string])[] = []
+  while (reader.pos < reader.len) {
+    const tag = reader.uint32()
+    if (tag === tags.target) target = readTargetName(reader.bytes())
+    else if (tag === tags.labels) labels.push(readStringPair(reader.bytes()))
+    else reader.skipType(tag & 7)
+  }
+  return { target, labels }
 }
 
 /** The byte range within a spec of a webhook's URL, or of the name of a broker connection. */
@@ -147,33 +149,37 @@ interface AddressRange {
 
 /** Returns undefined if the target is neither a webhook nor a broker. */
 export function locateAddress(spec: Uint8Array): AddressRange | undefined {
-  return unlessMalformed(undefined, () => {
-    const reader = new protobuf.Reader(spec)
-    if (!enterField(reader, tags.target)) return undefined
-    const targetFrom = reader.pos
-    const isBroker = enterField(reader, tags.queue)
-    if (!isBroker) reader.pos = targetFrom
-    const isFound = isBroker
-      ? enterField(reader, tags.connection)
-      : enterField(reader, tags.webhook) && enterField(reader, tags.url)
-    return isFound ? { isBroker, from: reader.pos, until: reader.len } : undefined
-  })
+  return scanSpec(spec, findAddress)
+}
+
+function findAddress(reader: protobuf.Reader): AddressRange | undefined {
+  if (!enterField(reader, tags.target)) return undefined
+  const targetFrom = reader.pos
+  const isBroker = enterField(reader, tags.queue)
+  if (!isBroker) reader.pos = targetFrom
+  const isFound = isBroker
+    ? enterField(reader, tags.connection)
+    : enterField(reader, tags.webhook) && enterField(reader, tags.url)
+  return isFound ? { isBroker, from: reader.pos, until: reader.len } : undefined
 }
 
 /** Reads the name of the broker connection, or returns '' if the target is not a broker. */
 export function readConnectionName(spec: Uint8Array): string {
-  return unlessMalformed('', () => {
-    const reader = protobuf.Reader.create(spec)
-    const isBroker = enterField(reader, tags.target) && enterField(reader, tags.queue)
-    return isBroker ? decodeUtf8(findProtoField(viewRemainingBytes(reader), tags.connection)) : ''
-  })
+  return scanSpec(spec, findConnectionName) ?? ''
+}
+
+function findConnectionName(reader: protobuf.Reader): string | undefined {
+  const isBroker = enterField(reader, tags.target) && enterField(reader, tags.queue)
+  if (!isBroker || !enterField(reader, tags.connection)) return undefined
+  return decodeUtf8(viewRemainingBytes(reader))
 }
 
 export function readPayloadLength(spec: Uint8Array): number {
-  return unlessMalformed(0, () => {
-    const reader = protobuf.Reader.create(spec)
-    return enterField(reader, tags.payload) ? reader.len - reader.pos : 0
-  })
+  return scanSpec(spec, findPayloadLength) ?? 0
+}
+
+function findPayloadLength(reader: protobuf.Reader): number | undefined {
+  return enterField(reader, tags.payload) ? reader.len - reader.pos : undefined
 }
 
 /** Reads the target's broker connection or webhook host, or returns '' if it has neither. */
@@ -209,11 +215,20 @@ function parseHost(url: string): string {
   return host
 }
 
-function unlessMalformed<T>(otherwise: T, read: () => T): T {
+/** A task's spec is scanned half a dozen times, so all scans share this reader. None may nest. */
+const scanner = new protobuf.Reader(noBytes)
+
+/** Returns what `scan` finds in the spec, or undefined if the spec is malformed. */
+function scanSpec<T>(spec: Uint8Array, scan: (reader: protobuf.Reader) => T): T | undefined {
+  scanner.buf = spec
+  scanner.pos = 0
+  scanner.len = spec.length
   try {
-    return read()
+    return scan(scanner)
   } catch {
-    return otherwise
+    return undefined
+  } finally {
+    scanner.buf = noBytes
   }
 }
 
@@ -247,14 +262,30 @@ function enterField(reader: protobuf.Reader, wanted: number): boolean {
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
     if (tag === wanted) {
-      const end = reader.uint32() + reader.pos
-      if (end > reader.len) throw new RangeError('a field of a task spec ends after its message')
-      reader.len = end
+      enterValue(reader)
       return true
     }
     reader.skipType(tag & 7)
   }
   return false
+}
+
+/** Narrows the reader to the length-delimited value at its position. */
+function enterValue(reader: protobuf.Reader): void {
+  const end = reader.uint32() + reader.pos
+  if (end > reader.len) throw new RangeError('a field of a task spec ends after its message')
+  reader.len = end
+}
+
+/** Passes over the message at the reader's position, and returns a view of one of its fields. */
+function readNestedField(reader: protobuf.Reader, tag: number): Uint8Array | undefined {
+  const outerEnd = reader.len
+  enterValue(reader)
+  const end = reader.len
+  const field = enterField(reader, tag) ? viewRemainingBytes(reader) : undefined
+  reader.pos = end
+  reader.len = outerEnd
+  return field
 }
 
 const viewRemainingBytes = ({ buf, pos, len }: protobuf.Reader): Uint8Array =>
