@@ -113,7 +113,11 @@ export class ActivePauses {
     // Read the clock only if there is a timed pause. This runs for every due task, and a reading is
     // costly because it is checked against the other nodes' clocks.
     const hasEnded = this.endsMs !== Number.POSITIVE_INFINITY && this.clock.wallMs() >= this.endsMs
-    if (table.generation === this.generation && !hasEnded) return this.scopes
+    return table.generation === this.generation && !hasEnded ? this.scopes : this.readScopes()
+  }
+
+  private readScopes(): ReadonlySet<PausedScope> {
+    const table = this.table()
     const nowMs = this.clock.wallMs()
     this.generation = table.generation
     this.endsMs = Number.POSITIVE_INFINITY

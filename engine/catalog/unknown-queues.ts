@@ -7,7 +7,7 @@
 // tasks are released if it is still missing once the metadata has caught up.
 
 import { defaultQueue } from '#engine/kernel/default-names'
-import { siblingKey } from '#machine'
+import { qualifyQueue } from '#machine'
 import type { ResourceReader } from './resource-store.ts'
 
 /** Brings this node's catalog up to date, or rejects. */
@@ -32,7 +32,7 @@ export class UnknownQueues {
   holdIfUnknown(taskKey: string, queue: string): string | undefined {
     // The default queue exists without a record.
     if (queue === defaultQueue) return undefined
-    const key = siblingKey(taskKey, queue)
+    const key = qualifyQueue(taskKey, queue)
     if (this.isKnown(key)) return undefined
     this.held.add(key)
     void this.refreshHeld()

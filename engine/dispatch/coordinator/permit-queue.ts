@@ -9,7 +9,7 @@
 import { assert } from '#base/assert'
 import type { Clock } from '#base/clock'
 import { Turns } from '#engine/dispatch/lanes/turns'
-import { type Line, LineSet } from '../lines/line-set.ts'
+import { type Line, type LineHead, LineSet } from '../lines/line-set.ts'
 import type { Ledger, Waiter } from './ledger.ts'
 import { classifyScope, type LimitScope } from '../scopes/limit-view.ts'
 import type { LineReport } from './permit-calls.ts'
@@ -26,6 +26,8 @@ const missesMax = 3
  * it back after as long as it had waited for it, and after this time at the latest.
  */
 const keepMsMax = 2_000
+
+const isKeyScope = (scope: LimitScope): boolean => classifyScope(scope) === 'KEY'
 
 /** The shard that a line belongs to. */
 export interface LineOwner {
@@ -128,8 +130,8 @@ export class PermitQueue {
    * backlog would be first in turn again after each report.
    */
   add(report: LineReport, owner: LineOwner, servedMs: number): QueuedLine {
-    const keyAt = report.scopes.findIndex((scope) => classifyScope(scope) === 'KEY')
-    const shared = report.scopes.filter((_, at) => at !== keyAt)
+    const keyAt = report.scopes.findIndex(isKeyScope)
+    const shared = keyAt === -1 ? report.scopes : report.scopes.toSpliced(keyAt, 1)
     const line = new QueuedLine(report, keyAt, owner, this.#findOrCreateSet(report, shared))
     line.servedMs = servedMs
     line.lineSet.count += line.count
@@ -178,7 +180,8 @@ export class PermitQueue {
         if (lineSet.lines.isEmpty) this.#open.delete(lineSet)
         else this.#closeIfBlocked(lineSet, lineSet.missCount >= missesMax ? [] : lineSet.scopes)
       }
-      const heads = [...this.#open].flatMap(({ lines }) => lines.listHeads(clockMs))
+      const heads: LineHead<QueuedLine>[] = []
+      for (const { lines } of this.#open) lines.listHeads(clockMs, heads)
       const head = this.#turns.choose(heads)
       if (head === undefined) return
       const hasUnnamedKeys = heads.some(({ turnMs }) => turnMs !== undefined)
@@ -291,10 +294,12 @@ export class PermitQueue {
     for (const scope of lineSet.scopes) this.#ledger.stopWaiting(scope, lineSet)
   }
 
-  #findOrCreateSet({ queue, target }: LineReport, scopes: readonly LimitScope[]): TargetLines {
-    const name = [target, ...scopes].join('\n')
-    const known = this.#lineSets.get(name)
-    if (known !== undefined) return known
+  #findOrCreateSet(report: LineReport, scopes: readonly LimitScope[]): TargetLines {
+    const name = scopes.length === 0 ? report.target : [report.target, ...scopes].join('\n')
+    return this.#lineSets.get(name) ?? this.#addSet(name, report, scopes)
+  }
+
+  #addSet(name: string, { queue, target }: LineReport, scopes: readonly LimitScope[]): TargetLines {
     const wake = (): void => void this.#open.add(lineSet)
     const lineSet: TargetLines = {
       name,

@@ -108,16 +108,18 @@ export class ShardAccount implements LineOwner {
       }
     }
     this.#grants.clear()
-    const blockers = lines.flatMap(({ id }) => this.#findBlocker(id))
+    const blockers = lines
+      .filter(({ id }) => this.#lines.has(id))
+      .flatMap(({ id }) => this.#findBlocker(id))
     const dismissed = this.#dismissed.splice(0)
-    const scopes = new Set([
-      ...grants.flatMap((one) => one.scopes),
-      ...blockers.map(([, one]) => one.scope),
-    ])
-    const ramps = [...scopes]
-      .map((scope) => [scope, this.#ledger.measureRampMs(scope)] as const)
-      .filter(([, rampMs]) => rampMs > 0)
-    return { isAccepted: true, grants, dismissed, blockers, ramps }
+    const ramps = new Map<LimitScope, number>()
+    const noteRamp = (scope: LimitScope): void => {
+      const rampMs = this.#ledger.measureRampMs(scope)
+      if (rampMs > 0) ramps.set(scope, rampMs)
+    }
+    grants.forEach(({ scopes }) => scopes.forEach(noteRamp))
+    blockers.forEach(([, { scope }]) => noteRamp(scope))
+    return { isAccepted: true, grants, dismissed, blockers, ramps: [...ramps] }
   }
 
   /** Stops serving a shard that does not answer, and takes back what it has not fetched. */
@@ -173,8 +175,9 @@ export class ShardAccount implements LineOwner {
       this.#takeBack(granted)
     // The shard does not know yet of the permits that the answer to this report will bring.
     const count = report.count - (this.#grants.get(id)?.count ?? 0)
+    const wanted = count === report.count ? report : { ...report, count }
     if (count <= 0) this.#lines.delete(id)
-    else this.#lines.set(id, this.#queue.add({ ...report, count }, this, before?.servedMs ?? 0))
+    else this.#lines.set(id, this.#queue.add(wanted, this, before?.servedMs ?? 0))
     // The old line leaves last. Otherwise its set could become empty for a moment, and forget its
     // keys' turns and its misses (LIMIT-21) at each heartbeat.
     if (before !== undefined) this.#queue.remove(before)

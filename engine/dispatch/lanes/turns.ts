@@ -143,8 +143,12 @@ export class Turns {
    */
   charge(head: Head, heads: readonly Head[]): (() => void) | undefined {
     this.#endTurn(head, heads)
-    const [aged] = findAged(heads)
-    if (aged === undefined) return undefined
+    const aged = findAged(heads)[0]
+    return aged && this.#countPassed(aged, head)
+  }
+
+  /** Counts the start for or against the aged head, and returns the function that undoes that. */
+  #countPassed(aged: Head, head: Head): () => void {
     const change = aged.priority === head.priority ? 1 - agedShareOneIn : 1
     const count = (by: number): void => {
       this.#passedCounts.set(aged.queue, (this.#passedCounts.get(aged.queue) ?? 0) + by)
@@ -191,8 +195,15 @@ function findLatestMs(heads: readonly Head[]): number {
  * else a task could pass older and more urgent ones by having a lower priority.
  */
 function findAged<H extends Head>(heads: readonly H[]): H[] {
+  return heads.every(hasFirstPriority) ? [] : findAgedAmongSeveral(heads)
+}
+
+function hasFirstPriority({ priority }: Head, _: number, heads: readonly Head[]): boolean {
+  return priority === heads[0]?.priority
+}
+
+function findAgedAmongSeveral<H extends Head>(heads: readonly H[]): H[] {
   const top = heads.reduce((highest, { priority }) => Math.max(highest, priority), 0)
-  if (heads.every(({ priority }) => priority === top)) return []
   const nowMs = findLatestMs(heads)
   const levelOf = ({ priority, dueMs, agingMs }: Head): number =>
     priority + Math.floor((nowMs - dueMs) / agingMs)

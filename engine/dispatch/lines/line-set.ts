@@ -85,11 +85,11 @@ export class LineSet<L extends Line> {
     if (ofKey && level?.byTurn.charge(ofKey, line.weight, nowMs)) line.servedMs = ofKey.turnMs
   }
 
-  listHeads(clockMs: number): LineHead<L>[] {
-    const heads: LineHead<L>[] = []
+  /** Appends the set's heads to `heads`, and returns that list. */
+  listHeads(clockMs: number, heads: LineHead<L>[] = []): LineHead<L>[] {
     for (const level of this.#levels.values()) {
       if (level.keys.size > namedKeysMax) heads.push(describeLevel(level, clockMs))
-      else for (const ofKey of level.keys.values()) heads.push(describeKey(ofKey, clockMs))
+      else level.keys.forEach((ofKey) => heads.push(describeKey(ofKey, clockMs)))
     }
     return heads
   }

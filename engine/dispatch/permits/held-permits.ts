@@ -69,7 +69,7 @@ export class HeldPermits {
   has(key: string, scopes: readonly LimitScope[]): boolean {
     const permit = this.#byTask.get(key)
     if (permit === undefined || this.#clock.monotonicMs() >= permit.untilMs) return false
-    return scopes.length === permit.scopes.length && scopes.every((s, i) => s === permit.scopes[i])
+    return areSameScopes(scopes, permit.scopes)
   }
 
   /** Returns the line from which a task came with its permit, if it has one. */
@@ -170,9 +170,15 @@ export class HeldPermits {
     permit.link.uses.addPermits('unspent', permit.scopes, -1)
     if (permit.key === undefined) return
     this.#byTask.delete(permit.key)
-    const [scope] = permit.scopes
+    const scope = permit.scopes[0]
     const returned = this.#returned.get(scope)
     returned?.delete(permit.key)
     if (returned?.size === 0) this.#returned.delete(scope)
   }
+}
+
+function areSameScopes(a: readonly LimitScope[], b: readonly LimitScope[]): boolean {
+  if (a.length !== b.length) return false
+  for (let at = 0; at < a.length; at += 1) if (a[at] !== b[at]) return false
+  return true
 }

@@ -361,8 +361,10 @@ export class Permits {
   }
 
   #linkTo(home: RaftGroupId): Link {
-    const known = this.#links.get(home)
-    if (known !== undefined) return known
+    return this.#links.get(home) ?? this.#addLink(home)
+  }
+
+  #addLink(home: RaftGroupId): Link {
     const { shard, term, clock, view, due, send, firstSequence, silences } = this.#options
     const silence = silences.get(home) ?? { sinceMs: Infinity }
     silences.set(home, silence)

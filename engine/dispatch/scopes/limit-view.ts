@@ -6,7 +6,15 @@ import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { ConnectionSetting } from '#engine/delivery/host-connections'
 import { durationMs } from '#engine/kernel/wire-time'
 import { hostOfTask } from '#engine/shard/task-host'
-import { childKey, joinKey, keyPrefix, namespaceOf, siblingKey, type TaskRecord } from '#machine'
+import {
+  childKey,
+  joinKey,
+  keyPrefix,
+  namespaceOf,
+  qualifyQueue,
+  siblingKey,
+  type TaskRecord,
+} from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 import type { TaskLine } from '../lines/waiting-tasks.ts'
 
@@ -54,6 +62,11 @@ export class LimitView {
   /** Handing out one permit looks up the same scope half a dozen times. */
   private lastScope: LimitScope | undefined
   private lastLimit: ScopeLimit | undefined
+  /** Consecutive tasks and keys are mostly of one queue, whose name is then hashed only once. */
+  private lastQueue: LimitScope = ''
+  private lastShared:
+    | { readonly queue: LimitScope; readonly scopes: readonly LimitScope[] }
+    | undefined
 
   constructor(source: { readonly table: () => ResourceReader }) {
     this.table = source.table
@@ -103,16 +116,23 @@ export class LimitView {
   scopesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitScope[] {
     this.refresh()
     if (this.queues.size === 0 && this.keys.size === 0) return none
-    const ofQueue = siblingKey(taskKey, queue)
-    const scopes: LimitScope[] = []
-    if (concurrencyKey !== undefined) {
-      const ofKey = childKey(ofQueue, concurrencyKey)
-      if (this.limitOf(ofKey) !== undefined) scopes.push(ofKey)
+    const ofQueue = qualifyQueue(taskKey, queue)
+    const shared = this.findSharedScopes(ofQueue)
+    if (concurrencyKey === undefined) return shared
+    const ofKey = childKey(ofQueue, concurrencyKey)
+    return this.findKeyLimit(ofKey, ofQueue) === undefined ? shared : shared.toSpliced(0, 0, ofKey)
+  }
+
+  /** Returns the limited scopes that all tasks of a `namespace/queue` have. */
+  private findSharedScopes(queue: LimitScope): readonly LimitScope[] {
+    if (this.lastShared?.queue !== queue) {
+      const scopes = [queue, siblingKey(queue, '')]
+      this.lastShared = {
+        queue,
+        scopes: scopes.filter((one) => this.queues.get(one)?.own !== undefined),
+      }
     }
-    if (this.queues.get(ofQueue)?.own !== undefined) scopes.push(ofQueue)
-    const ofNamespace = siblingKey(taskKey, '')
-    if (this.queues.has(ofNamespace)) scopes.push(ofNamespace)
-    return scopes
+    return this.lastShared.scopes
   }
 
   /** Returns the scopes of the hosts that have a limit. */
@@ -139,8 +159,14 @@ export class LimitView {
     // cannot.
     const keyAt = scope.indexOf('/', scope.indexOf('/') + 1)
     if (keyAt === -1) return this.queues.get(scope)?.own
+    if (keyAt !== this.lastQueue.length || !scope.startsWith(this.lastQueue))
+      this.lastQueue = scope.slice(0, keyAt)
+    return this.findKeyLimit(scope, this.lastQueue)
+  }
+
+  private findKeyLimit(scope: LimitScope, queue: LimitScope): ScopeLimit | undefined {
     if (this.keys.size > 0 && this.keys.has(scope)) return this.keys.get(scope)
-    return this.queues.get(scope.slice(0, keyAt))?.ofKeys
+    return this.queues.get(queue)?.ofKeys
   }
 
   /**
@@ -156,6 +182,7 @@ export class LimitView {
     if (table.generation === this.generation) return
     this.generation = table.generation
     this.lastScope = undefined
+    this.lastShared = undefined
     const queues = new Map<string, QueueLimits>()
     for (const { key, value } of table.list('queue')) {
       const { rateLimit, defaultKeyLimit, slowStart } = apiCodec('Queue').decode(value)
