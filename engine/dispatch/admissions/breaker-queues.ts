@@ -35,6 +35,7 @@ import {
   buildDueExtra,
   idOf,
   isTooLateToStart,
+  qualifyQueue,
   siblingKey,
   type TaskRecord,
 } from '#machine'
@@ -64,7 +65,7 @@ export const concurrencyKeys: BreakerKind = {
   type: 'throttle',
   nameOf: ({ key, definition: { queue, extra } }) => {
     const concurrencyKey = extra?.concurrencyKey ?? ''
-    return concurrencyKey === '' ? '' : childKey(siblingKey(key, queue), concurrencyKey)
+    return concurrencyKey === '' ? '' : childKey(qualifyQueue(key, queue), concurrencyKey)
   },
   signalOf: (attempt) => {
     const signal = toHostSignal(attempt)
@@ -125,8 +126,9 @@ export class BreakerQueues {
   private sortingCost: number | undefined
   private moved = 0
   private metQuick = false
-  /** Caches the last task's breaker between the check and the acquisition. */
-  private lastBreaker: { readonly task: TaskRecord; readonly breaker: string } | undefined
+  /** These cache the last task's breaker between the check and the acquisition. */
+  private lastTask: TaskRecord | undefined
+  private lastBreaker = ''
   /** The wait list that each breaker's last task had. */
   private readonly lastLists = new Map<string, { queue: string; waitList: string }>()
 
@@ -296,8 +298,9 @@ export class BreakerQueues {
   }
 
   private breakerOf(task: TaskRecord): string {
-    if (this.lastBreaker?.task !== task) this.lastBreaker = { task, breaker: this.of.nameOf(task) }
-    return this.lastBreaker.breaker
+    if (this.lastTask !== task) this.lastBreaker = this.of.nameOf(task)
+    this.lastTask = task
+    return this.lastBreaker
   }
 
   private acquire(task: TaskRecord): void {

@@ -39,18 +39,18 @@ interface Admission {
   readonly key: string
   readonly admission: HostAdmission
   readonly task: number
+  /** The fencing token of the task's lease, or 0 until the grant has been applied. */
+  token: number
   /** A former leader has seen that the attempt is over. */
-  wasSeenEnded?: boolean
+  wasSeenEnded: boolean
 }
-
-type LeasedAdmission = Admission & { readonly token: number }
 
 export class HeldAdmissions {
   readonly #options: HeldAdmissionsOptions
   readonly #breakers: CircuitBreakers
   /** The admissions of grants that are planned or proposed, keyed by task key. */
   readonly #planned = new SlotMap<string, Admission>()
-  readonly #leased = new SlotMap<string, LeasedAdmission>()
+  readonly #leased = new SlotMap<string, Admission>()
   /** All admissions that the breakers have given to this shard, whether or not a task has them. */
   readonly outstanding: Set<HostAdmission> = new Set()
   #hasReturnedTwice = false
@@ -74,7 +74,8 @@ export class HeldAdmissions {
     const admission = this.#breakers.enter(breaker, this.#options.monotonicMs(), route)
     if (admission === undefined) return
     this.outstanding.add(admission)
-    this.#planned.set(task.key, { key: task.key, admission, task: task.number })
+    const { key, number } = task
+    this.#planned.set(key, { key, admission, task: number, token: 0, wasSeenEnded: false })
   }
 
   /** Keeps a running task's admission for the new lease that the planned entry grants (STEAL-6). */
@@ -82,7 +83,7 @@ export class HeldAdmissions {
     const leased = this.#leased.get(key)
     if (leased === undefined) return
     this.#leased.delete(key)
-    this.#planned.set(key, leased)
+    this.#planned.set(key, { ...leased, token: 0, wasSeenEnded: false })
   }
 
   /** Marks the admissions of these tasks as used by another node, which has stolen the work. */
@@ -98,12 +99,17 @@ export class HeldAdmissions {
    * tasks that got no lease, unless they are still asking for their permits.
    */
   settleGrants(due: DueTasks, isAsking: (key: string) => boolean = () => false): void {
-    for (const { key, admission, task } of this.#planned.filter(({ key }) => !isAsking(key))) {
-      const token = due.machine.leaseTokenOf(task)
-      this.#planned.delete(key)
-      if (token === undefined) this.#leave(admission, 'NONE', this.#options.monotonicMs())
-      else this.#leased.set(key, { key, admission, task, token })
-    }
+    if (this.#planned.size === 0) return
+    this.#planned.filter(({ key }) => !isAsking(key)).forEach((one) => this.#settleGrant(due, one))
+  }
+
+  #settleGrant(due: DueTasks, planned: Admission): void {
+    const token = due.machine.leaseTokenOf(planned.task)
+    this.#planned.delete(planned.key)
+    if (token === undefined)
+      return this.#leave(planned.admission, 'NONE', this.#options.monotonicMs())
+    planned.token = token
+    this.#leased.set(planned.key, planned)
   }
 
   /** Releases the admission of a task that gets no lease after all. */
@@ -115,54 +121,49 @@ export class HeldAdmissions {
     this.#options.onRoom()
   }
 
-  /** Removes the admissions of ended attempts, without visiting the others (LIMIT-35). */
-  #takeEnded(due: DueTasks): LeasedAdmission[] {
-    if (!this.#watched.has(due)) {
-      // A snapshot replaces the machine, and may end any lease without a report.
-      this.#watched.add(due)
-      this.#changedKeys = [...this.#leased.keys()]
-      due.leases.endListeners.push((key) => {
-        if (this.#leased.has(key)) this.#changedKeys.push(key)
-      })
-    }
-    const ended: LeasedAdmission[] = []
-    for (const key of this.#changedKeys.splice(0)) {
-      const leased = this.#leased.get(key)
-      if (leased === undefined) continue
-      const { task, token } = leased
-      if (due.machine.leaseTokenOf(task) !== token || due.machine.isTakenOver(task)) {
-        this.#leased.delete(key)
-        ended.push(leased)
-      }
-    }
-    return ended
+  /** Listens for the ends of leases, so that a pass need not visit the others (LIMIT-35). */
+  #watch(due: DueTasks): void {
+    // A snapshot replaces the machine, and may end any lease without a report.
+    this.#watched.add(due)
+    this.#changedKeys = [...this.#leased.keys()]
+    due.leases.endListeners.push((key) => {
+      if (this.#leased.has(key)) this.#changedKeys.push(key)
+    })
   }
 
   /** Releases the admissions of attempts that have ended, and tells their breakers how. */
   settleAttempts(due: DueTasks): void {
+    if (!this.#watched.has(due)) this.#watch(due)
     const nowMs = this.#options.monotonicMs()
-    const ended = this.#takeEnded(due)
-    for (const { key, admission, task, token } of ended) {
-      if (due.machine.leaseTokenOf(task) === token) {
-        // The receiver has responded and continues asynchronously (LIMIT-12).
-        this.#leave(admission, 'ANSWERED', nowMs)
-        continue
-      }
-      const record = due.machine.readTask(key)
-      const attempt = record?.attempts.findLast((one) => one.token === token)
-      // A snoozed attempt leaves no record, but the host did respond.
-      const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
-      const signal = hasAnswered ? 'ANSWERED' : this.#options.signalOf(attempt)
-      // The node itself aborts a schedule's run that a later occurrence replaces. Counting that as
-      // a failure would open the breaker of a healthy host, and delay all of its tasks.
-      const isReplacedRun = record?.origin !== undefined && record.extra?.isReplaced === true
-      const wasAborted = isReplacedRun && signal === 'SILENT'
-      const end = record && attempt && this.#describeEnd(admission.host, record, attempt, signal)
-      this.#leave(admission, wasAborted ? 'NONE' : signal, nowMs, end)
-      if (record && attempt && signal === 'ANSWERED')
-        this.#noteResponse(admission.host, record, attempt, nowMs)
-    }
-    if (this.#scanSlowAttempts(due, nowMs) || ended.length > 0) this.#options.onRoom()
+    const countBefore = this.#leased.size
+    if (this.#changedKeys.length > 0)
+      this.#changedKeys.splice(0).forEach((key) => this.#settleIfEnded(due, key, nowMs))
+    const hasEnded = this.#leased.size < countBefore
+    if (this.#scanSlowAttempts(due, nowMs) || hasEnded) this.#options.onRoom()
+  }
+
+  #settleIfEnded(due: DueTasks, key: string, nowMs: number): void {
+    const leased = this.#leased.get(key)
+    if (leased === undefined) return
+    const { admission, task, token } = leased
+    const isLeased = due.machine.leaseTokenOf(task) === token
+    if (isLeased && !due.machine.isTakenOver(task)) return
+    this.#leased.delete(key)
+    // The receiver has responded and continues asynchronously (LIMIT-12).
+    if (isLeased) return this.#leave(admission, 'ANSWERED', nowMs)
+    const record = due.machine.readTask(key)
+    const attempt = record?.attempts.findLast((one) => one.token === token)
+    // A snoozed attempt leaves no record, but the host did respond.
+    const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
+    const signal = hasAnswered ? 'ANSWERED' : this.#options.signalOf(attempt)
+    // The node itself aborts a schedule's run that a later occurrence replaces. Counting that as
+    // a failure would open the breaker of a healthy host, and delay all of its tasks.
+    const isReplacedRun = record?.origin !== undefined && record.extra?.isReplaced === true
+    const wasAborted = isReplacedRun && signal === 'SILENT'
+    const end = record && attempt && this.#describeEnd(admission.host, record, attempt, signal)
+    this.#leave(admission, wasAborted ? 'NONE' : signal, nowMs, end)
+    if (record && attempt && signal === 'ANSWERED')
+      this.#noteResponse(admission.host, record, attempt, nowMs)
   }
 
   #noteResponse(host: string, task: TaskRecord, { outcome }: AttemptRecord, nowMs: number): void {

@@ -188,6 +188,11 @@ export class DueTasks implements QueueListener {
     return lanes
   }
 
+  /** Returns the first of those priorities, or the first that is below `bound`. */
+  findTopLane(waitList = '', bound: number = workLane): number | undefined {
+    return this.lanes.findLaneBelow(bound, waitList)
+  }
+
   /** Returns the task that would leave the lane next. */
   peekLane(lane: number, waitList: string): TaskRecord | undefined {
     // The caller cannot wait for this record, but the following ones will be there in time.
@@ -202,8 +207,8 @@ export class DueTasks implements QueueListener {
   takeReady(limit: number, asOfMs: number = this.#state.clockMs, onlyLane?: number): TaskRecord[] {
     const taken: TaskRecord[] = []
     while (taken.length < limit) {
-      // The lanes are listed anew each time, because taking may move a task to its proper lane.
-      const lane = onlyLane ?? this.lanesInUse()[0]
+      // The lane is chosen anew each time, because taking may move a task to its proper lane.
+      const lane = onlyLane ?? this.findTopLane()
       if (lane === undefined || this.#requestIfOnDisk(lane)) break
       this.#takeFromLane(lane, limit, asOfMs, taken)
       if (onlyLane !== undefined) break

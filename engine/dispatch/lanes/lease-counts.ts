@@ -40,7 +40,7 @@ export class LeaseCounts implements LeaseListener {
   }
 
   leaseAdded(task: TaskRecord, scopes: readonly string[]): void {
-    if (this.onChange) for (const scope of scopes) this.onChange(scope)
+    if (this.onChange) scopes.forEach(this.onChange)
     const host = this.#hostScopeOf(task)
     if (host === undefined) return
     this.#hostByTask.set(task.number, host)
@@ -48,7 +48,7 @@ export class LeaseCounts implements LeaseListener {
   }
 
   leaseRemoved({ key, number }: LeasedTask, scopes: readonly string[]): void {
-    if (this.onChange) for (const scope of scopes) this.onChange(scope)
+    if (this.onChange) scopes.forEach(this.onChange)
     const host = this.#hostByTask.get(number)
     if (host !== undefined) this.#count(host, -1)
     this.#hostByTask.delete(number)

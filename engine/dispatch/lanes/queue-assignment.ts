@@ -32,7 +32,16 @@ export function computeParkedPosition(task: TaskRecord): QueuePosition {
   return { lane: definition.priority, share, readyLane: laneOf(definition) }
 }
 
+/** The share of the last task that had no key. The next one is mostly of the same queue. */
+let lastPlain: { readonly queue: string; readonly share: Share } | undefined
+
 export function buildShare(queue: string, extra: DueExtra | undefined): Share {
+  if (extra !== undefined) return createShare(queue, extra)
+  if (lastPlain?.queue !== queue) lastPlain = { queue, share: createShare(queue, undefined) }
+  return lastPlain.share
+}
+
+function createShare(queue: string, extra: DueExtra | undefined): Share {
   return {
     origin: { type: 'queue', queue },
     key: extra?.fairnessKey ?? '',

@@ -47,8 +47,8 @@ export class ReadyLanes {
   readonly #namesByType: Partial<Record<WaitListType, Set<string>>> = {}
   /** The `readyLane` of each parked key. */
   readonly #readyLanes = new NumberColumn()
-  /** Counts the ready keys in the `resumed` flows of each wait list. */
-  readonly #resumedCounts = new Map<string, number>()
+  /** Counts the ready keys that each wait list has released. */
+  readonly #releasedCounts = new Map<string, number>()
   #parkedCount = 0
   /** A key that was parked without being taken first. The next audit reports it. */
   #strayKey: string | undefined
@@ -79,10 +79,10 @@ export class ReadyLanes {
 
   #countReady(origin: Origin, change: number): void {
     this.size += change
-    if (origin.type !== 'resumed') return
-    const count = (this.#resumedCounts.get(origin.waitList) ?? 0) + change
-    if (count === 0) this.#resumedCounts.delete(origin.waitList)
-    else this.#resumedCounts.set(origin.waitList, count)
+    if (origin.type === 'queue') return
+    const count = this.releasedCount(origin.waitList) + change
+    if (count === 0) this.#releasedCounts.delete(origin.waitList)
+    else this.#releasedCounts.set(origin.waitList, count)
   }
 
   /** Must be called when a further timer is found for a key that is queued. */
@@ -93,6 +93,11 @@ export class ReadyLanes {
   /** The non-empty lanes, most urgent first, of a wait list or of the ready keys. */
   list(waitList = '', lowest = 0): number[] {
     return this.#lanesOf(waitList)?.lanes(lowest) ?? []
+  }
+
+  /** Returns the most urgent of those lanes that is below the lane `bound`. */
+  findLaneBelow(bound: number, waitList = ''): number | undefined {
+    return this.#lanesOf(waitList)?.findBelow(bound)
   }
 
   laneSize(lane: number, waitList = ''): number {
@@ -236,7 +241,7 @@ export class ReadyLanes {
 
   /** Counts the keys that a wait list has released and that are ready. */
   releasedCount(waitList: string): number {
-    return this.#resumedCounts.get(waitList) ?? this.#lanes.sizeOf(releasedBy(waitList))
+    return this.#releasedCounts.get(waitList) ?? 0
   }
 
   /** Lets a key of a wanted queue go next in a ready lane, and returns whether there is one. */
@@ -391,6 +396,13 @@ class Lanes {
       if ((this.#queues[lane]?.size ?? 0) > 0) lanes.push(lane)
     }
     return lanes
+  }
+
+  findBelow(bound: number): number | undefined {
+    for (let lane = Math.min(bound, this.#queues.length) - 1; lane >= 0; lane -= 1) {
+      if ((this.#queues[lane]?.size ?? 0) > 0) return lane
+    }
+    return undefined
   }
 
   listAll(): number[] {

@@ -87,11 +87,11 @@ export class AskingTasks {
     const limitsVersion = limits.view.version
     const asking: AskingTask[] = []
     const others: TaskRecord[] = []
-    for (const task of tasks) {
+    tasks.forEach((task) => {
       const scopes = limits.findLackingScopes(task, asOfMs)
       if (scopes === undefined && !holdsAll) {
         others.push(task)
-        continue
+        return
       }
       const { version } = task
       const held: AskingTask = {
@@ -105,7 +105,7 @@ export class AskingTasks {
       }
       this.#tasks.set(task.key, held)
       if (held.state === 'asking') asking.push(held)
-    }
+    })
     if (asking.length > 0)
       limits.permits?.askInPlace(asking, (answered) => this.#takeAnswer(answered, asOfMs))
     return others

@@ -63,11 +63,10 @@ export class LaneTurns {
   hasSeveralLanes(): boolean {
     let seen: number | undefined
     for (const { shard, waitList } of this.laneSets) {
-      if (!shard.canGrant()) continue
-      for (const lane of shard.due().lanesInUse(waitList)) {
-        seen ??= lane
-        if (lane !== seen) return true
-      }
+      const top = shard.canGrant() ? shard.due().findTopLane(waitList) : undefined
+      if (top === undefined) continue
+      seen ??= top
+      if (top !== seen || shard.due().findTopLane(waitList, top) !== undefined) return true
     }
     return false
   }
