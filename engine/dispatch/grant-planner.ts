@@ -214,17 +214,18 @@ export class GrantPlanner {
     this.#sorter.releaseParked(asOfMs)
     this.#lanes.fill(asOfMs)
     const room = grantsPerEntryMax - this.#asking.size
-    const tasks = this.#asking.takePermitted(asOfMs)
-    if (due.readyCount > 0) tasks.push(...this.#takeForSlots(room, asOfMs, startedMs))
+    const permitted = this.#asking.takePermitted(asOfMs)
+    const tasks =
+      due.readyCount > 0 ? permitted.concat(this.#takeForSlots(room, asOfMs, startedMs)) : permitted
     const granted: TaskRecord[] = []
     const expired: string[] = []
-    for (const task of tasks) {
+    tasks.forEach((task) => {
       this.#options.limits.spendPermit(task, asOfMs)
       // This check must match the machine's. A task that the machine refuses
       // to expire would come back here for ever.
       if (isTooLateToStart(task, asOfMs, due.machine.level)) expired.push(task.key)
       else granted.push(task)
-    }
+    })
     this.#releaseSlots(expired.length)
     return mergePlans([this.#planExpiry(expired), this.#planLeases(granted, startedMs)])
   }
@@ -257,8 +258,16 @@ export class GrantPlanner {
 
   /** Plans the grants for the nodes that have asked to steal work. */
   planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
-    const { hosts, limits, stealing } = this.#options
+    const { stealing } = this.#options
     const reports = stealing.reports.plan()
+    if (stealing.hasCalls || this.#stolen.size > 0)
+      return mergePlans([reports, this.#planSteals(asOfMs, startedMs)])
+    this.#hasTakenForCalls = false
+    return reports
+  }
+
+  #planSteals(asOfMs: number, startedMs: number): WorkPlan | undefined {
+    const { hosts, limits, stealing } = this.#options
     const take = (count: number): TaskRecord[] => {
       this.#handshakes?.beginRemote(count)
       this.#remoteLanes.begin(startedMs)
@@ -271,15 +280,14 @@ export class GrantPlanner {
     // seconds in a blocked backlog, while the callers' slots stay reserved and offered leases wait.
     if (!this.#hasTakenForCalls) this.#stolen.add(stealing.takeWanted(take), asOfMs, true)
     this.#hasTakenForCalls = this.#stolen.isAwaitingAnswer
-    if (this.#hasTakenForCalls) return reports
+    if (this.#hasTakenForCalls) return undefined
     const tasks = this.#stolen.takePermitted(asOfMs, stealing.wantedCount)
     for (const task of tasks) limits.spendPermit(task, asOfMs)
-    const grants = stealing.plan(asOfMs, tasks, (task) => {
+    return stealing.plan(asOfMs, tasks, (task) => {
       for (const queues of this.#breakerQueues) queues.admissions.carryOver(task)
       hosts.admissions.markRemote([task])
       return this.#sorter.findPause(task) === undefined
     })
-    return mergePlans([reports, grants])
   }
 
   beginSlice(): TimeSlice {
@@ -341,12 +349,12 @@ export class GrantPlanner {
       // Record the renewal only after the check above: a refused grant means that the session has
       // expired.
       session.recordRenewal(startedMs)
-      for (const position of outcome.granted ?? []) {
+      outcome.granted?.forEach((position) => {
         const task = due.machine.readTask(keys[position] ?? '')
-        if (task === undefined) continue
+        if (task === undefined) return
         session.start(task, due.machine)
         if (areAwaited[position] === true) session.markAwaited(task.number)
-      }
+      })
     }
     return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
   }

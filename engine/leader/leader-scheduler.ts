@@ -250,13 +250,13 @@ export class LeaderScheduler {
     ])
   }
 
-  private planOccurrences(asOfMs: number, startedMs: number): WorkPlan {
+  private planOccurrences(asOfMs: number, startedMs: number): WorkPlan | undefined {
     const { scheduleSteps } = this.options
     const allowed = scheduleSteps.reserve(scheduleDriverLimits.schedulesMax)
     const plan = this.schedules.plan(asOfMs, allowed)
     const count = plan.commands.length
     scheduleSteps.release(allowed - count)
-    if (count === 0) return plan
+    if (count === 0) return undefined
     // A shard that used all allowed schedule steps lets the other shards go first next time, unless
     // it is still waiting for its turn at the executor slots.
     if (count === allowed && !this.grants.isWaitingItsTurn) this.grantedAtMs = startedMs

@@ -104,9 +104,13 @@ export class WorkStealingSource {
     return tasks
   }
 
+  get hasCalls(): boolean {
+    return this.calls.size > 0
+  }
+
   /** The number of tasks for which the requesting nodes have free slots. */
   get wantedCount(): number {
-    return countWanted(this.calls.list())
+    return this.hasCalls ? countWanted(this.calls.list()) : 0
   }
 
   /** Answers all calls, and divides the tasks in proportion to the nodes' free slots. */

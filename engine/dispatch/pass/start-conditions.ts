@@ -26,10 +26,15 @@ export interface StartCondition {
 
 export class StartConditions {
   private readonly conditions: readonly StartCondition[]
+  /** The types of the wait lists that each pass looks at, each with its condition. */
+  private readonly polled: readonly { type: WaitListType; condition: StartCondition }[]
 
   /** The conditions are checked in this order. */
   constructor(conditions: readonly StartCondition[]) {
     this.conditions = conditions
+    this.polled = conditions.flatMap(
+      (condition) => condition.types?.map((type) => ({ type, condition })) ?? [],
+    )
   }
 
   /**
@@ -51,8 +56,9 @@ export class StartConditions {
    */
   release(due: Pick<DueTasks, 'lanes' | 'release'>, limit: number, slice: TimeSlice): boolean {
     let hasMore = false
-    for (const condition of this.conditions) {
-      for (const waitList of condition.types?.flatMap((type) => due.lanes.waitLists(type)) ?? []) {
+    for (const { type, condition } of this.polled) {
+      if (due.lanes.countWaitLists(type) === 0) continue
+      for (const waitList of due.lanes.waitLists(type)) {
         const room = Math.min(Math.floor(condition.roomAt?.(waitList) ?? 0), limit)
         if (room >= 1 && releaseInSteps(due, waitList, room, slice)) hasMore = true
       }

@@ -39,8 +39,13 @@ export function createPlan(commands: readonly Command[], settle?: WorkPlan['sett
 
 /** Merges plans into one, in order. Returns undefined if there are none. */
 export function mergePlans(parts: readonly (WorkPlan | undefined)[]): WorkPlan | undefined {
-  const plans = parts.filter((part) => part !== undefined)
-  if (plans.length < 2) return plans[0]
+  const first = parts.find(isPlanned)
+  return first === parts.findLast(isPlanned) ? first : concatenatePlans(parts.filter(isPlanned))
+}
+
+const isPlanned = (part: WorkPlan | undefined): part is WorkPlan => part !== undefined
+
+function concatenatePlans(plans: readonly WorkPlan[]): WorkPlan {
   return {
     commands: plans.flatMap(({ commands }) => commands),
     bytes: plans.reduce((sum, { bytes }) => sum + bytes, 0),

@@ -172,6 +172,8 @@ export class WorkerMatcher {
     this.asOfMs = asOfMs
     if (this.passWaiters.size > 0) for (const { resolve } of this.passWaiters.takeAll()) resolve()
     const missed = this.starts.plan(asOfMs, slice)
+    if (this.touches.size + this.leases.size === 0)
+      return mergePlans([missed, this.planTimeouts(asOfMs)])
     const touches = this.touches.plan(workLimits.reportBytesPerEntryMax, (call) =>
       this.planTouch(call, asOfMs),
     )
