@@ -271,6 +271,6 @@ export const unlistedLimits: readonly string[] = `
   retryJitterDefault errorTypeCharsMax resultBytesMax errorMessageCharsMax errorStackBytesMax
   progressBytesMax snoozeMsMin snoozeMsMax cronCountMax cronCharsMax intervalCountMax intervalMsMin
   intervalMsMax rruleCountMax rruleCharsMax singleTimeCountMax nextTimesCount slowStartMsDefault
-  payloadFilterCharsMax payloadFilterFieldCountMax
+  payloadFilterCharsMax payloadFilterFieldCountMax catchupRunsDefault
   slowStartMsMax errorContainsCharsMax applyResourceCountMax applyDeletionsDefault
 `.split(/\s+/)
