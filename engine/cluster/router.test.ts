@@ -110,7 +110,7 @@ test('what may be tried again is, until the deadline; a refusal is final', async
 })
 
 test('a write that may have been done is unknown, whatever later tries were told', async () => {
-  // Otherwise a client would consider a task rejected that runs later (simulation, seed 1015).
+  // Otherwise a client would consider a task rejected that runs later.
   const lost = new SchedulerError('OUTCOME_UNKNOWN', 'lost')
   const none = new SchedulerError('NO_LEADER', 'none')
   const { router, clock } = routerTo((_, count) => (count === 1 ? lost : none))

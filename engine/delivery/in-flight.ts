@@ -100,8 +100,7 @@ export class InFlightAttempts<One extends InFlightAttempt> {
     if (this.running.length === 0) this.drained?.()
   }
 
-  // One timer checks all deadlines. A timer for each attempt was measured to cost 1 µs of the 18 µs
-  // that an attempt takes.
+  // One timer checks all deadlines, because a timer for each attempt costs about 5 % of its CPU.
   private readonly check = (): void => {
     this.timer = undefined
     const nowMs = this.clock.monotonicMs()

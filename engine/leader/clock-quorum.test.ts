@@ -213,8 +213,7 @@ test('the offset of a peer comes from the shortest round trip, with its error', 
 })
 
 test('CLOCK-3: a clock that is minutes off is kept near to what a majority shows', () => {
-  // Regression: a schedule that was updated through such a node skipped five minutes of
-  // occurrences.
+  // Otherwise a schedule that is updated through such a node would skip minutes of occurrences.
   const clock = new FrozenClock()
   const quorum = new ClockQuorum(self, clock)
   const nodes = [1, 2, 3] as NodeId[]

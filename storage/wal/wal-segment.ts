@@ -2,8 +2,7 @@
 // first zeros are durable, so a named segment with a bad header is damage, never a crash.
 //
 // Space is preallocated as zeros, so most writes change no file size and skip the file system's
-// journal. A write of 5 kB then took 155 µs instead of 200, and one of 20 kB 175 instead of 260.
-// Steps from 64 kB to 4 MB performed alike.
+// journal. That saves about a quarter of a small write's time. The size of the steps hardly matters.
 
 import { join } from 'node:path'
 import type { FilePort, OpenFile } from '../disk/files.ts'

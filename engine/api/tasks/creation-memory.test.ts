@@ -1,5 +1,5 @@
 // Checks that a late retry of a create request does not recreate a deleted task or schedule.
-// Otherwise even an at-most-once task could run twice (found with seed 500020).
+// Otherwise even an at-most-once task could run twice.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

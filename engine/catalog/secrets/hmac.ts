@@ -10,8 +10,8 @@ const scratchBytesStart = 4_096
 let scratch = Buffer.alloc(scratchBytesStart)
 
 /**
- * Computes an HMAC with two one-shot hashes over reused buffers. Under load that was measured at
- * 2.4 µs, against 5 to 30 µs for `createHmac`.
+ * Computes an HMAC with two one-shot hashes over reused buffers. Under load, `createHmac` takes
+ * at least twice as long.
  */
 export class Hmac {
   readonly #inner = Buffer.alloc(blockBytes, 0x36)
