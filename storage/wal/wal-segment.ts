@@ -2,7 +2,7 @@
 // first zeros are durable, so a named segment with a bad header is damage, never a crash.
 //
 // Space is preallocated as zeros, so most writes change no file size and skip the file system's
-// journal. That saves about a quarter of a small write's time. The size of the steps hardly matters.
+// journal. That saves about a quarter of a small write's time, whatever the size of the steps.
 
 import { join } from 'node:path'
 import type { FilePort, OpenFile } from '../disk/files.ts'
