@@ -6,6 +6,7 @@ import { application, job } from '#sdk'
 import { checkDeliveries } from '../delivered.ts'
 import type { JobInput } from '../everyday/node-queue.ts'
 import { type Lab, pause } from '../lab.ts'
+import { sumMetric } from '../node-metrics.ts'
 import { register } from '../registration.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import { answerMs, hostCount } from '../scenarios/midnight.ts'
@@ -24,9 +25,10 @@ type PrepareLoad = (lab: Lab, prefix: string, count: number, isWarmUp: boolean) 
 
 const hourMs = 3_600_000
 const keyCount = 3_000
+const workGauges = ['leases', 'tasks_ready', 'records_unflushed']
 /** A node postpones its flushes for as long as the machine is busy. */
 const restMsMax = 600_000
-/** The time between a peak's registration and its due time must suffice to flush its tasks. */
+/** A calm node flushes a change within this time. */
 const flushMs = 5_000
 /** Counting begins this long before a peak. */
 const countAheadMs = 1_000
@@ -47,21 +49,19 @@ function defineCount(
 ): Scenario {
   const run = async (lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> => {
     const { tasks = tasksDefault } = options
-    // The tasks of the realistic load's sick hosts are retried for hours.
-    const rest = async () => lab.sink.customers ?? (await lab.quiet(restMsMax))
     await lab.sink.clear()
     // A smoke run needs this too, because the first webhook starts the webhook thread.
     const warmUp = await prepare(lab, `warm-${options.run}-`, tasks, true)
     await warmUp.run()
     await warmUp.finish()
-    await rest()
+    await awaitRest(lab, options)
     await lab.sink.clear()
     const load = await prepare(lab, `counted-${options.run}-`, tasks, options.smoke)
     const meter = await lab.startMeter()
     const stopCounter = await startCounter(lab, options.sampling)
     await load.run()
     const costs = await meter.lap()
-    await rest()
+    await awaitRest(lab, options)
     const costsAtRest = await meter.lap()
     meter.stop()
     const figures = await stopCounter(tasks)
@@ -70,6 +70,19 @@ function defineCount(
   }
   const nodeArguments = [`--import=${join(import.meta.dirname, 'thread-hook.ts')}`]
   return { name, summary, isLong: true, nodeArguments, run }
+}
+
+/** Unlike `Lab.quiet`, it seldom asks, because what a page of metrics allocates is counted too. */
+async function awaitRest(lab: Lab, { smoke }: ScenarioOptions): Promise<void> {
+  // The tasks of the realistic load's sick hosts are retried for hours.
+  if (lab.sink.customers !== undefined) return
+  if (smoke) return await lab.quiet()
+  for (let waitedMs = 0; waitedMs < restMsMax; waitedMs += flushMs) {
+    await pause(flushMs)
+    const metrics = await lab.metrics()
+    if (workGauges.every((name) => sumMetric(metrics, name) === 0)) return
+  }
+  throw new Error(`the nodes did not come to rest within ${restMsMax} ms`)
 }
 
 async function prepareCalls(lab: Lab, prefix: string, count: number): Promise<Load> {
@@ -99,8 +112,12 @@ async function prepareWebhooks(lab: Lab, prefix: string, count: number): Promise
 
 async function prepareJobs(lab: Lab, prefix: string, count: number): Promise<Load> {
   let runCount = 0
+  const run = ({ number }: JobInput): number => {
+    runCount += 1
+    return number
+  }
   const name = `${prefix}jobs`
-  const work = job(name, { queue: name, run: (_: JobInput) => (runCount += 1) })
+  const work = job(name, { queue: name, run })
   const app = application({ name, jobs: [work], client: lab.newClient() })
   await app.declare()
   const worker = await app.start({ concurrency: 10, log() {} })
