@@ -299,7 +299,7 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'written-drops-newer-change',
     rule: 'OVERLAY-1',
     file: 'engine/machine/store/overlay.ts',
-    find: '      if (dirty !== undefined) continue\n',
+    find: '      if (dirty !== undefined) return\n',
     replace: '',
     effect: 'a task that changed during a flush is read from disk as it was before',
   },
