@@ -23,7 +23,7 @@ const tasks = 5_000
  * The limit for one replica, from decoding a task's entries to completing it. Each limit in this
  * file is 1% to 2% above the measured value.
  */
-const bytesMax = 16_700
+const bytesMax = 14_800
 
 test('what a replica allocates for the life of a task', () => {
   cycle(tasks)
@@ -33,7 +33,7 @@ test('what a replica allocates for the life of a task', () => {
 
 const runs = 2_000
 /** The limit for one run, including reading its schedule and planning the next step. */
-const runBytesMax = 32_900
+const runBytesMax = 30_600
 
 test('what a leader allocates for a run of a stored schedule', () => {
   storedSchedules(runs / 2)()
@@ -44,7 +44,7 @@ test('what a leader allocates for a run of a stored schedule', () => {
 /** Few enough that no flush begins, whose progress would depend on the disk. */
 const requests = 10
 /** The limit for one call of `createTask`, in the client and the leader together. */
-const callBytesMax = 28_100
+const callBytesMax = 27_900
 
 async function measureCallBytes(t: TestContext): Promise<number> {
   const fixture = await startTaskFixture(t)
