@@ -60,26 +60,20 @@ test('CLIENT-63: old code makes a dead letter in the end, which new code continu
   assert.equal(await handle.result({ timeout: 0 }), 'refused')
 })
 
-test('CLIENT-64: old code that has no further step does not complete the job', async (t) => {
-  const { client, clock, deploy } = await openPayouts(t)
-  let endCount = 0
-  const check: Code = ({ step }) => step.run('check', () => 'fine')
-  const current: Code = async (context) => (await check(context)) && (await payIfApproved(context))
-  const payout = await deploy(current)
-  const [handle, stepless] = [await payout.enqueue(), await payout.enqueue()]
-  await clock.advance('1h')
-  await deploy(async (context) =>
-    context.task.taskId === stepless.id ? 'done' : (await check(context)) && ++endCount,
-  )
-  for (const one of [handle, stepless]) await one.signal('approval', true)
-  await clock.advance('1h')
-  const { state, lastError } = await client.getTask(handle.id)
-  assert.deepEqual([state, lastError?.errorType, endCount], ['FAILED', 'SkippedWait', 1])
-  assert.equal(await stepless.result({ timeout: 0 }), 'done')
-  await deploy(current)
-  await handle.retry()
+test('CLIENT-63: a handler may return before its stored wait, since it begins no step', async (t) => {
+  const { clock, deploy } = await openPayouts(t)
+  let isPaid = false
+  const payout = await deploy(async ({ step }) => {
+    await step.run('invoice', () => {})
+    if (!isPaid) await step.waitFor('payment', { timeout: '3d' })
+    return isPaid
+  })
+  const handle = await payout.enqueue()
+  await clock.advance('1m')
+  isPaid = true
+  await handle.signal('payment', true)
   await clock.advance('2s')
-  assert.equal(await handle.result({ timeout: 0 }), 'paid')
+  assert.equal(await handle.result({ timeout: 0 }), true)
 })
 
 test('CLIENT-63: a step that is inserted before an exempt wait does not skip it', async (t) => {

@@ -3,15 +3,10 @@
 //   CLIENT-63. No step begins or is retried while the handler has not asked for each stored wait
 //       for a signal, other than those that its job exempts. If the replay has stood still for a
 //       grace without that, the job goes back to other workers (JOB-4).
-//   CLIENT-64. A handler that has asked for steps, and returns without having asked for such a
-//       wait, does not complete its job. That would drop whatever follows the wait, and its caller
-//       would act on the result. The job fails at once, since each further worker with this code
-//       would repeat what follows its last step. A handler without any step has done all its work
-//       outside of steps, so it completes.
 
 import type { MessageOutputs } from '../../proto/index.ts'
 import type { StartTimer, Timer } from '../base/clock.ts'
-import { SkippedWait, UnknownWait } from '../worker/worker-outcomes.ts'
+import { UnknownWait } from '../worker/worker-outcomes.ts'
 
 type RequiredWait = MessageOutputs['RequiredWait']
 
@@ -87,14 +82,6 @@ export class StepGuard {
     return new UnknownWait(
       `this code would begin the step ${step} without the job's wait for the signal ${wait}; ` +
         'run code that has that wait, or name it in exemptWaits if it is meant to be passed',
-    )
-  }
-
-  buildEndError(): SkippedWait {
-    const [wait] = this.#unclaimed.keys()
-    return new SkippedWait(
-      `this code has run to its end without the job's wait for the signal ${wait}; redrive the ` +
-        'job with code that has that wait, or name it in exemptWaits if it is meant to be passed',
     )
   }
 

@@ -64,10 +64,6 @@ export class StepJournal {
     return { name, stored }
   }
 
-  get hasClaimedAny(): boolean {
-    return this.#uses.size > 0
-  }
-
   hasClaimed(name: string): boolean {
     return this.#uses.has(name)
   }

@@ -99,11 +99,7 @@ export class StepRunner implements Steps {
   /** Calls the handler. It rejects with a `Snooze` if the job has to wait. */
   async drive(handler: () => unknown): Promise<unknown> {
     try {
-      const returned = await this.#flow.drive(handler)
-      if (this.#guard.isOpen || !this.#journal.hasClaimedAny) return returned
-      const error = this.#guard.buildEndError()
-      this.#flow.stop(error)
-      throw error
+      return await this.#flow.drive(handler)
     } catch (error) {
       const name = findFailedStep(error)
       if (name !== undefined && this.#journal.hasClaimed(name))

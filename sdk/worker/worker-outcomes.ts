@@ -67,11 +67,6 @@ export class UnknownWait extends UnreadablePayload {
   override readonly name: string = 'UnknownWait'
 }
 
-/** The handler has ended without having asked for a stored wait. A retry would repeat its end. */
-export class SkippedWait extends NonRetryableError {
-  override readonly name: string = 'SkippedWait'
-}
-
 /** Returns whether an error only gives a task back, and so is no failure of its handler. */
 export function givesTaskBack(thrown: unknown): boolean {
   return thrown instanceof UnknownField || thrown instanceof UnknownWait

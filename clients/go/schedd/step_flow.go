@@ -91,9 +91,6 @@ func driveSteps[Out any](ctx context.Context, job *Job, handle func(context.Cont
 	s.mutex.Unlock()
 	s.busy.Wait()
 	job.concludeGuard()
-	if err == nil && s.findFailure() == nil {
-		s.checkEnd()
-	}
 	err = cmp.Or(s.findFailure(), err)
 	// The cluster has to know which step's failure ends the job, so that a redrive retries it.
 	if failed, ok := errors.AsType[*StepFailed](err); len(s.uses) > 0 && ok && s.uses[failed.Step].count > 0 {

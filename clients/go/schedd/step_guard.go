@@ -131,20 +131,6 @@ func (s *steps) useProof() {
 	}
 }
 
-// checkEnd fails a job whose handler has taken steps, and has returned without asking for its waits
-// (CLIENT-64).
-func (s *steps) checkEnd() {
-	s.mutex.Lock()
-	hasSteps, unclaimed := len(s.uses) > 0, s.guard.unclaimed
-	s.mutex.Unlock()
-	if !hasSteps || len(unclaimed) == 0 {
-		return
-	}
-	err := fmt.Errorf("this code has run to its end without the job's wait for the signal %s; redrive the job "+
-		"with code that has that wait, or name it in ExemptWaits if it is meant to be passed", unclaimed[0].Name)
-	_ = s.failBranch(newPermanentError("SkippedWait", err))
-}
-
 // concludeGuard decides how a pass ends in which a step was refused. Call it once no step is busy.
 func (j *Job) concludeGuard() {
 	s := j.steps

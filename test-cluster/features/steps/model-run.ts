@@ -7,7 +7,7 @@ import { LateAnswers } from './late-answers.ts'
 import { StepLedger } from './ledger.ts'
 import { ModelWorker } from './model-worker.ts'
 import { ignoreRefusal, Operator, type Pace } from './operator.ts'
-import { endlessMs, type Program } from './programs.ts'
+import { endlessMs } from './programs.ts'
 
 const rootCount = 3
 const faultCount = 10
@@ -71,10 +71,7 @@ export class ModelRun {
     for (const worker of this.#workers) if (worker.version <= 0 || worker.lacksWaits) worker.stop()
     await this.#operator.outwaitBackoff()
     await this.#deployBetweenSteps()
-    await this.#rollBackPastWait('rolled-back', [
-      { type: 'run', name: '1', failureCount: 0, workMs: 0 },
-    ])
-    await this.#rollBackPastWait('ended', [])
+    await this.#rollBackPastWait()
     const table = {
       stage: this.#scene,
       prng: this.#prng,
@@ -93,12 +90,12 @@ export class ModelRun {
     await this.#operator.heal()
   }
 
-  /** Random rollbacks can all miss a job that wakes from a wait, and has this `rest` to run. */
-  async #rollBackPastWait(taskId: string, rest: Program): Promise<void> {
-    const scene = this.#scene
+  /** Random rollbacks can all miss a job that wakes from a wait, and has a step to take next. */
+  async #rollBackPastWait(): Promise<void> {
+    const [scene, taskId] = [this.#scene, 'rolled-back']
     await this.#operator.enqueue({ taskId }, [
       { type: 'signal', name: '0', ms: endlessMs },
-      ...rest,
+      { type: 'run', name: '1', failureCount: 0, workMs: 0 },
     ])
     const readTask = async () => (await scene.call('GetTask', { taskId })).task
     await scene.waitUntil(async () => (await readTask())?.steps?.signalCount === 1)

@@ -103,8 +103,7 @@ export class ModelWorker {
     renew().catch(ignore)
     attempt.outcome = await attempt.run(this.#buildHandlers(pass, assignment), reporting)
     const { completed, failed, snoozed } = attempt.outcome
-    const isAlarm = failed?.unreadable === true || failed?.errorType === 'SkippedWait'
-    this.ledger.check(!isAlarm, `CLIENT-63: a false alarm: ${failed?.message}`)
+    this.ledger.check(!failed?.unreadable, `CLIENT-63: a false alarm: ${failed?.message}`)
     if (failed?.interrupted) this.ledger.note('a stop between steps')
     if (completed) await this.#call('CompleteTask', { report, completed })
     if (failed) await this.#call('FailTask', { report, failed })
@@ -114,20 +113,19 @@ export class ModelWorker {
   }
 
   /**
-   * Runs old code, which must neither begin a step nor complete. It would rightly skip a wait that
-   * is not stored yet. The model has no result for that case, so it postpones it.
+   * Runs old code, which must begin no step. It would rightly skip a wait that is not stored yet,
+   * and may end without a new step. The model has no result for those cases, so it postpones them.
    */
   async #attemptWithoutWaits(attempt: WorkerAttempt, assignment: Assignment): Promise<void> {
     const { taskId, leaseToken } = attempt
     const report = { taskId, leaseToken }
     const pass: PassState = { isBlocked: false, isDisturbed: false }
-    const { completed, failed } =
+    const { failed } =
       assignment.requiredWaits.length === 0
         ? {}
         : await attempt.run(this.#buildHandlers(pass, assignment), reporting)
-    this.ledger.check(!completed, `CLIENT-64: old code completes ${taskId}`)
-    if (failed?.unreadable || failed?.errorType === 'SkippedWait') {
-      this.ledger.note(failed.unreadable ? 'an unknown wait' : 'a skipped wait')
+    if (failed?.unreadable) {
+      this.ledger.note('an unknown wait')
       await this.#call('FailTask', { report, failed })
     } else await this.#call('SnoozeTask', { report, snoozed: { delay: { seconds: 1 } } })
   }

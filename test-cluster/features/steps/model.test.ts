@@ -32,7 +32,6 @@ if (firstSeed === 1 && seeds.length >= 4) {
       'a signal for a running handler',
       'a wait that times out',
       'an unknown wait',
-      'a skipped wait',
       'restore',
       'undo',
       'rollback',

@@ -177,21 +177,6 @@ export const stepCases: Readonly<Record<string, (scene: StepCaseContext) => Prom
     assert.equal(await readEnd(scene), 'a@1 no pay@1|slept')
   },
 
-  async 'code that ends without a stored wait makes a dead letter'(scene) {
-    const { admin, unique } = scene
-    await start(scene, [run('a'), within('unless-old', wait('approval'), run('pay'))])
-    await awaitSignalWaits(scene, 1)
-    await deploy(scene, 'old')
-    await signal(scene, 'approval', 'yes')
-    await eventually(
-      'it fails',
-      async () => (await admin.getTask(unique)).state === 'FAILED' || 'no',
-    )
-    const { lastError } = await admin.getTask(unique)
-    assert.equal(lastError?.errorType, 'SkippedWait')
-    assert.match(lastError.message, /to its end without the job's wait for the signal approval/)
-  },
-
   async 'steps go past the stored waits that their job exempts'(scene) {
     const waits = within('parallel', wait('removed'), wait('round-1'))
     await start(scene, [within('unless-old', waits), run('a')])

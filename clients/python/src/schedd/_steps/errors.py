@@ -38,10 +38,6 @@ class InvalidStep(NonRetryableError):
         return f"the step {self.step} is invalid: {self.args[1]}"
 
 
-class SkippedWait(NonRetryableError):
-    """A job has returned without having asked for a stored wait (CLIENT-64)."""
-
-
 class StepPending(BaseException):
     """A step has no answer in this attempt. `except Exception` does not catch this."""
 

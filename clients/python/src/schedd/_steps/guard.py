@@ -7,7 +7,6 @@ otherwise pay a payout that was refused.
 from collections.abc import Callable, Sequence
 
 from schedd._outcomes import UnknownWait
-from schedd._steps.errors import SkippedWait
 from schedd._worker.task import WorkerTask
 
 
@@ -45,13 +44,6 @@ class StepGuard:
         )
         self._warn(self._task, why)
         return UnknownWait(why)
-
-    def refuse_end(self) -> SkippedWait:
-        return SkippedWait(
-            "this code has run to its end without the job's wait for the signal "
-            f"{next(iter(self._unclaimed))}; redrive the job with code that has that wait, or name "
-            "it in exempt_waits if it is meant to be passed"
-        )
 
 
 def _matches(name: str, pattern: str) -> bool:

@@ -43,10 +43,6 @@ class StepJournal:
             raise InvalidStep(name, f"{why}; give the new step another name")
         return name, stored
 
-    @property
-    def has_claimed_any(self) -> bool:
-        return bool(self._uses)
-
     def has_claimed(self, name: str | None) -> bool:
         return isinstance(name, str) and name in self._uses
 

@@ -106,13 +106,6 @@ class StepPlans:
             if isinstance(deferred := self.flow.failure, StepDeferred) and not self._guard.is_open:
                 self.flow.stop(self._guard.refuse(deferred.step))
 
-    def check_end(self) -> None:
-        """Call this when the job has returned. It must have asked for its waits (CLIENT-64)."""
-        with self.order.lock:
-            if self._journal.has_claimed_any and not self._guard.is_open:
-                self.flow.failure = self._guard.refuse_end()
-                raise self.flow.failure
-
     def take(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
         """Plans a whole step. It raises StepPending if the step has no answer in this pass."""
         ticket.is_wait = kind in ("SLEEP", "CALL", "SIGNAL")

@@ -97,6 +97,7 @@ class StepRunner:
             with self._overriding_outcome():
                 try:
                     returned = function()
+                    return returned
                 finally:
                     if not inspect.iscoroutine(returned):
                         self._flow.finish()
@@ -104,9 +105,6 @@ class StepRunner:
         except Exception as error:
             self._carry_out(self.plans.blame(error))
             raise
-        if not inspect.iscoroutine(returned):
-            self.plans.check_end()
-        return returned
 
     async def adrive(self, begin: Callable[[], Awaitable[object]]) -> object:
         self.plans.order.last_taker = self._flow.job = self._job = asyncio.current_task()
@@ -114,14 +112,12 @@ class StepRunner:
         try:
             with self._overriding_outcome():
                 try:
-                    returned = await await_fully(begin())
+                    return await await_fully(begin())
                 finally:
                     await self._end_async_steps()
         except Exception as error:
             await self._acarry_out(self.plans.blame(error))
             raise
-        self.plans.check_end()
-        return returned
 
     def take(self, name: str, kind: str, act: Act) -> Any:
         self._refuse_nesting(name)
