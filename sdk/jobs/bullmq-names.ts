@@ -36,7 +36,7 @@ const optionAdvice = new Map([
   ['concurrency', 'pass queueConcurrency to app.work(), or give the queue limit: { concurrency }'],
   ['lockDuration', 'pass leaseTtl to app.work()'],
   ['stalledInterval', 'pass leaseTtl to app.work()'],
-  ['maxStalledCount', 'a lost worker uses up an attempt, so set retry: { attempts }'],
+  ['maxStalledCount', 'only the first lost worker costs no attempt, so set retry: { attempts }'],
   ['useWorkerThreads', 'pass processes to app.work(), which runs jobs in child processes'],
   ['workerForkOptions', "job processes get the worker's own flags and environment"],
   ['autorun', 'a worker runs only once you call app.work() or app.start()'],
