@@ -152,7 +152,7 @@ export class SchedNode implements NodeParts {
     const { electionTicks, heartbeatTicks } = config.timing
     const seed = environment.random(0, 2 ** 31)
     this.raftConfig = { ...defaultRaftConfig, self, seed, electionTicks, heartbeatTicks }
-    this.wakeups = new WakeupScheduler(clock, onFatal)
+    this.wakeups = new WakeupScheduler(clock, (act) => this.host.beforeRound(act), onFatal)
     this.background = new BackgroundScheduler(clock, onFatal)
     this.diskSpace = new DiskSpace(this, environment.dataDisk?.(this.files.path))
     this.reclaimer = new SpaceReclaimer(this, this.log)

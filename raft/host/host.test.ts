@@ -148,6 +148,18 @@ test('what is proposed in front of a round does not wait for the next one', asyn
   trio.check()
 })
 
+test('what a callback queues in front of a round still precedes that round', async (t) => {
+  const { handle, host } = await applied(startTrio(t), 'first')
+  const roundCounts: number[] = []
+  handle.beforeRound(() => {
+    roundCounts.push(host.stats().rounds)
+    handle.propose(Buffer.from('planned'), 1e12, () => {})
+    handle.beforeRound(() => roundCounts.push(host.stats().rounds))
+  })
+  await until(() => roundCounts.length === 2)
+  assert.equal(roundCounts[0], roundCounts[1])
+})
+
 test('a callback that queues itself again runs again, though no time passes', async (t) => {
   const trio = new PacedTrio(1)
   t.after(() => trio.stop())

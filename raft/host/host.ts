@@ -149,6 +149,11 @@ export class Host {
     }
   }
 
+  /** Calls `act` just before the next round, which then includes its proposals. */
+  beforeRound(act: () => void): void {
+    this.runner.beforeRound(act)
+  }
+
   /** Writes to the log outside the normal Raft flow, to create or reset a Raft group. */
   write(writes: readonly RaftGroupWrite[]): Promise<void> {
     return this.runner.write(writes)

@@ -16,6 +16,11 @@ import type { SnapshotMover } from './snapshots.ts'
 
 /** Consecutive rounds before the host yields to the event loop. */
 const roundsPerTurnMax = 4
+/**
+ * A callback of `beforeRound` may queue others, as when a leader's pass plans an entry and its
+ * proposer then sends it. This many generations run in one turn, and later ones in the next.
+ */
+const callbackGenerationsMax = 2
 /** The time budget of one turn. The remaining Raft groups wait for the next. */
 const turnMsMax = 5
 
@@ -89,8 +94,8 @@ export class RoundRunner {
   }
 
   /**
-   * Calls `act` at the start of the next turn, so that its proposals join that turn's rounds.
-   * Scheduled separately, they would wait one turn longer.
+   * Calls `act` just before the next rounds, so that its proposals join them. Scheduled
+   * separately, they would wait one turn longer.
    */
   beforeRound(act: () => void): void {
     if (this.stopped) {
@@ -102,9 +107,11 @@ export class RoundRunner {
   }
 
   private readonly turn = (): void => {
-    const { before } = this
-    this.before = []
-    for (const act of before) act()
+    for (let i = 0; i < callbackGenerationsMax && this.before.length > 0; i += 1) {
+      const { before } = this
+      this.before = []
+      for (const act of before) act()
+    }
     this.scheduled = false
     this.guard(() => {
       const untilMs = this.clock.monotonicMs() + turnMsMax

@@ -7,7 +7,7 @@ import { nextTurn, systemClock } from '#base/clock'
 import { yieldAfterMs, WakeupScheduler } from './wakeup-scheduler.ts'
 
 test('the shard that has waited longest goes first', async () => {
-  const wakeups = new WakeupScheduler(systemClock, assert.ifError)
+  const wakeups = new WakeupScheduler(systemClock, setImmediate, assert.ifError)
   const order: number[] = []
   for (const grantedAtMs of [2, 3, 1]) {
     wakeups.soon({ grantedAtMs, runPass: () => void order.push(grantedAtMs) })
@@ -19,7 +19,11 @@ test('the shard that has waited longest goes first', async () => {
 // If this broke, a node that leads dozens of shards would lose them at the start of a peak.
 test('a long run yields, and reaches every shard before it repeats one', async () => {
   let nowMs = 0
-  const wakeups = new WakeupScheduler({ ...systemClock, monotonicMs: () => nowMs }, assert.ifError)
+  const wakeups = new WakeupScheduler(
+    { ...systemClock, monotonicMs: () => nowMs },
+    setImmediate,
+    assert.ifError,
+  )
   const order: number[] = []
   const shards = [1, 2, 3, 4].map((grantedAtMs) => ({
     grantedAtMs,
@@ -38,7 +42,7 @@ test('a long run yields, and reaches every shard before it repeats one', async (
 })
 
 test('on a busy node, only a backlog and waiting workers are served before the batch ends (PEAK-9)', async () => {
-  const wakeups = new WakeupScheduler(systemClock, assert.ifError)
+  const wakeups = new WakeupScheduler(systemClock, setImmediate, assert.ifError)
   const served: string[] = []
   const shardOf = (name: string, hasBacklog = false) => ({
     grantedAtMs: 0,

@@ -35,6 +35,7 @@ export interface Pace {
 
 export class WakeupScheduler {
   private readonly clock: Clock
+  private readonly beforeRound: (act: () => void) => void
   private readonly onError: (error: unknown) => void
   private readonly due = new Set<Scheduler>()
   /** The schedulers that the current run has yet to visit, in order. */
@@ -52,8 +53,14 @@ export class WakeupScheduler {
   private pace: Pace = { endPass: () => 0, batchMs: () => 0 }
   private stopped = false
 
-  constructor(clock: Clock, onError: (error: unknown) => void) {
+  /** `beforeRound` runs its callback just before the Raft host's next round. */
+  constructor(
+    clock: Clock,
+    beforeRound: (act: () => void) => void,
+    onError: (error: unknown) => void,
+  ) {
     this.clock = clock
+    this.beforeRound = beforeRound
     this.onError = onError
   }
 
@@ -70,11 +77,12 @@ export class WakeupScheduler {
   }
 
   /**
-   * Lets a scheduler serve its workers in the next turn of the event loop. A worker's slot is idle
-   * while it waits, so its calls form batches only while the previous entry is being committed.
+   * Lets a scheduler serve its workers just before the next Raft round, which then writes its entry
+   * in the same turn of the event loop. A worker's slot is idle while it waits, so its calls form
+   * batches only while the previous entry is being committed.
    */
   hurry(scheduler: Scheduler): void {
-    if (this.hurried.size === 0) this.clock.soon(this.serveWorkers)
+    if (this.hurried.size === 0) this.beforeRound(this.serveWorkers)
     this.hurried.add(scheduler)
   }
 

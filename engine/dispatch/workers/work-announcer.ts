@@ -51,7 +51,7 @@ interface PolledOrder extends Pick<WorkOrder, 'sessionId' | 'nodeId'> {
   readonly changedAt: number
 }
 
-export interface WorkAnnouncerOptions extends Pick<LeaderContext, 'machine' | 'clock'> {
+export interface WorkAnnouncerOptions extends Pick<LeaderContext, 'handle' | 'machine' | 'clock'> {
   readonly waiting: WaitingTasks
   readonly limits: Pick<ShardLimits, 'view'>
 }
@@ -165,7 +165,8 @@ export class WorkAnnouncer {
     changes.changedAt = this.#changeCount
     if (this.#isWaking || this.#polls.size === 0) return changes
     this.#isWaking = true
-    this.#options.clock.soon(() => {
+    // Jobs join their lines before a round too, so the answer leaves in the same turn.
+    this.#options.handle.beforeRound(() => {
       this.#isWaking = false
       this.#wakePolls(false)
       if (this.#polls.size > 0) this.#planDepartures()
