@@ -11,7 +11,13 @@ import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { Entry } from '#raft/core'
 import { eventsPerRow } from './event-log.ts'
-import { flushAgeMaxMs, FlushPolicy, flushRecordsMax, wideChangesMax } from './flush-policy.ts'
+import {
+  flushAgeMaxMs,
+  FlushPolicy,
+  flushRecordsMax,
+  smallFlush,
+  wideChangesMax,
+} from './flush-policy.ts'
 import { deferralLimits, FlushScheduler } from './flush-scheduler.ts'
 
 const many = { dirtyCount: 4 * flushRecordsMax, dirtyBytes: 0 }
@@ -73,6 +79,29 @@ test('a state that a quota is counted from stays recent in a peak', () => {
   assert.deepEqual([policy.isWanted(one), policy.isUrgent(one)], [true, false])
   policy.keepRecent()
   assert.equal(policy.isUrgent(one), true)
+})
+
+test('a small flush waits while changes keep coming, unless a quota is counted from them', () => {
+  const { clock, policy } = nodeOf()
+  const few = { dirtyCount: 1, dirtyBytes: 0 }
+  const created = [{ type: 'TASK_CREATED', attempt: 0 } as MachineEvent]
+  /** Makes a change each second for `changesMs`, and returns the age at which a flush is wanted. */
+  const measureWaitMs = (dirty: typeof few, changesMs = Infinity): number => {
+    policy.reset()
+    let ageMs = 0
+    for (; !policy.isWanted(dirty); ageMs += 1_000) {
+      if (ageMs <= changesMs) policy.recordApplied(dirty, 0, created)
+      clock.pass(1_000)
+    }
+    return ageMs
+  }
+  assert.equal(measureWaitMs(few), smallFlush.ageMaxMs)
+  assert.equal(measureWaitMs(few, 4_000), 4_000 + flushAgeMaxMs)
+  assert.equal(measureWaitMs({ ...few, dirtyCount: smallFlush.recordsMax }), flushAgeMaxMs)
+  assert.equal(measureWaitMs({ ...few, dirtyBytes: smallFlush.bytesMax }), flushAgeMaxMs)
+  // A quota's count is cached, so writes may follow a flush without reading the state again.
+  policy.keepRecent()
+  assert.equal(measureWaitMs(few), flushAgeMaxMs)
 })
 
 const taskCount = eventsPerRow + 500

@@ -16,6 +16,14 @@ export const flushRecordsMax = 1_000
 export const flushBytesMax: number = 4 << 20
 /** The age of the oldest unflushed change that triggers a flush. */
 export const flushAgeMaxMs = 3_000
+/**
+ * A flush of few changes waits longer while more keep coming. Each costs an fsync and several reads
+ * whatever its size, and a lightly loaded node would pay that for every shard. Larger ones do not
+ * wait, because records that stay in memory lengthen the garbage collector's pauses.
+ */
+export const smallFlush = { recordsMax: 100, bytesMax: 256 << 10, ageMaxMs: 15_000 } as const
+/** Small flushes do not wait for this long after `keepRecent`, as a quota will be counted again. */
+const keptRecentMs = 60_000
 /** After this many log entries a flush records the applied index, even if no record has changed. */
 export const flushEntriesMax = 2_000
 
@@ -37,6 +45,7 @@ export class FlushPolicy {
   #since = createEmptyStats()
   /** The size of the records of the flush in progress. */
   #writingBytes = 0
+  #keptRecentUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, node: FlushScheduler) {
     this.#clock = clock
@@ -48,6 +57,7 @@ export class FlushPolicy {
     const since = this.#since
     const nowMs = this.#clock.monotonicMs()
     if (dirty.dirtyCount > 0) since.dirtyMs ??= nowMs
+    if (events.length > 0) since.lastEventMs = nowMs
     since.entryCount += 1
     since.bytes += weights.entry + logBytes * weights.logByte + events.length * weights.event
     events.forEach(({ type, attempt }) => {
@@ -94,8 +104,13 @@ export class FlushPolicy {
 
   /** Whether a flush should begin in the background. */
   isWanted({ dirtyCount, dirtyBytes }: Dirty): boolean {
-    const { dirtyMs, entryCount } = this.#since
-    const isOld = dirtyMs !== undefined && this.#clock.monotonicMs() - dirtyMs >= flushAgeMaxMs
+    const { dirtyMs, lastEventMs, entryCount } = this.#since
+    const nowMs = this.#clock.monotonicMs()
+    const isSmall = dirtyCount < smallFlush.recordsMax && dirtyBytes < smallFlush.bytesMax
+    const isGrowing = nowMs - lastEventMs < flushAgeMaxMs
+    const mayWait = isSmall && isGrowing && nowMs >= this.#keptRecentUntilMs
+    const ageMaxMs = mayWait ? smallFlush.ageMaxMs : flushAgeMaxMs
+    const isOld = dirtyMs !== undefined && nowMs - dirtyMs >= ageMaxMs
     const isLarge = dirtyCount >= flushRecordsMax || dirtyBytes >= flushBytesMax
     return isOld || isLarge || entryCount >= flushEntriesMax
   }
@@ -106,6 +121,7 @@ export class FlushPolicy {
    */
   keepRecent(): void {
     this.#since.isRead = true
+    this.#keptRecentUntilMs = this.#clock.monotonicMs() + keptRecentMs
   }
 
   /** Starts over after a flush or a snapshot has taken all changes. */
@@ -128,6 +144,7 @@ function createEmptyStats() {
   const dirtyMs = undefined as number | undefined
   return {
     dirtyMs,
+    lastEventMs: Number.NEGATIVE_INFINITY,
     entryCount: 0,
     bytes: 0,
     heldBytes: 0,
