@@ -218,6 +218,8 @@ export const shardsSince = {
   jobLanes: 14,
   /** A start loads old tasks with ordering keys in the background (ORDER-9). */
   orderedBacklogs: 15,
+  /** Reads may travel with the Raft frames, whose receiver makes large answers take turns. */
+  readsInFrames: 17,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

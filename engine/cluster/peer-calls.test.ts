@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
+import { latestLevel, shardsSince } from '#base/feature-levels'
 import { NodeCalls } from './node-calls.ts'
 import { createRemoteShardCaller, serveCall } from './peer-calls.ts'
 import { answerBytesMax as bytesMax } from './shard-answers.ts'
@@ -37,7 +38,7 @@ function connect() {
 test('shard calls keep their released names, and every answer has both record lists', async () => {
   const { wire, transport } = connect()
   for (const name of ['steal', 'retained'] as const) {
-    await createRemoteShardCaller(transport, one)(
+    await createRemoteShardCaller(transport, one, () => latestLevel)(
       two,
       raftGroup,
       { name, request: { count: 1 } as never },
@@ -50,6 +51,21 @@ test('shard calls keep their released names, and every answer has both record li
     { type: 'kept', kept: { count: 1 }, bytesMax },
     { tasks: [], schedules: [], rest: {} },
   ])
+})
+
+test('a read of one record travels with the Raft frames, once every node paces its answers', async () => {
+  const isBrief = async (level: number, tasks: string[]): Promise<unknown> => {
+    const { promise, resolve } = Promise.withResolvers()
+    const transport = { call: (...[, , , usesFrames]: unknown[]) => resolve(usesFrames) } as never
+    const read = { name: 'read', request: { tasks, schedules: [], stale: false } } as const
+    await assert.rejects(
+      createRemoteShardCaller(transport, one, () => level)(two, raftGroup, read, 100),
+    )
+    return await promise
+  }
+  assert.equal(await isBrief(shardsSince.readsInFrames, ['a']), true)
+  assert.equal(await isBrief(shardsSince.readsInFrames, ['a', 'b']), false)
+  assert.equal(await isBrief(shardsSince.readsInFrames - 1, ['a']), false)
 })
 
 test('node calls keep their released names', async () => {

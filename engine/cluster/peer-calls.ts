@@ -8,6 +8,7 @@ import type { LocalShard } from '#engine/leader/local-shard'
 import type { AnswerOf, RequestOf, ShardCallName, WriteRequest } from '#engine/leader/shard-calls'
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import { serveCheckIn } from './membership/admission-handler.ts'
+import { allowsAt } from './metadata/feature-levels.ts'
 import type { MetadataClient } from './metadata/metadata-client.ts'
 import { type NodeCalls, createUnknownCallError } from './node-calls.ts'
 import { answerLocally, type RemoteCall, type ShardRequest } from './router.ts'
@@ -84,12 +85,17 @@ export function createNotServedError(raftGroup: string): SchedulerError {
   return new SchedulerError('NO_LEADER', `${raftGroup} is not served by this node`)
 }
 
-export function createRemoteShardCaller(transport: PeerNetwork, from: NodeId): RemoteCall {
+/** `level` returns the cluster's feature level. */
+export function createRemoteShardCaller(
+  transport: PeerNetwork,
+  from: NodeId,
+  level: () => number,
+): RemoteCall {
   return async (to, shard, call, timeoutMs) => {
     const send = ({ name, request }: ShardRequest): Promise<Uint8Array> => {
       const kind = wireNames[name]
       const body = pack({ type: kind, [kind]: request, bytesMax: answerBytesMax })
-      const isBrief = hasSmallAnswer({ name, request })
+      const isBrief = hasSmallAnswer({ name, request }, level())
       return callPeer(transport, { kind, from, to, shard, body, timeoutMs, isBrief })
     }
     return await decodeAnswer(await send(call), (request) => {
@@ -100,7 +106,12 @@ export function createRemoteShardCaller(transport: PeerNetwork, from: NodeId): R
 }
 
 /** Returns whether the answer contains one record at most. */
-function hasSmallAnswer({ name, request }: ShardRequest): boolean {
+function hasSmallAnswer({ name, request }: ShardRequest, level: number): boolean {
+  if (name === 'read') {
+    const { tasks, schedules, dedupeKeys = [], outcomesOf } = request as RequestOf<'read'>
+    const count = tasks.length + schedules.length + dedupeKeys.length
+    return count <= 1 && outcomesOf === undefined && allowsAt(level, 'readsInFrames')
+  }
   if (name === 'write') {
     const { returnTasks, returnSchedules } = request as WriteRequest
     return returnTasks.length + returnSchedules.length <= 1

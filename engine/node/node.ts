@@ -326,7 +326,7 @@ export class SchedNode implements NodeParts {
       shards: this.shards.locals,
       replicasOf: (raftGroup) => this.replicasOf(raftGroup),
       isHealthy: (id) => this.isAlive(id) && !this.peers.isAside(id),
-      remote: createRemoteShardCaller(this.transport, this.self),
+      remote: createRemoteShardCaller(this.transport, this.self, this.level),
     })
   }
 

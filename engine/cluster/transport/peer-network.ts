@@ -44,7 +44,7 @@ export interface PeerTransportOptions {
   readonly clock: Clock
   /** The TLS setup. If it is absent, peers are not authenticated. */
   readonly security?: PeerSecurity | undefined
-  /** `recipient` is absent for a call whose answer is small. */
+  /** Large answers take turns on the connection that `recipient` describes (ANSWER-1). */
   readonly onCall: (call: WireCall, recipient?: Recipient) => Promise<WireCallAnswer>
   /** Returns whether this node is giving up its leaderships. */
   readonly isDraining: () => boolean

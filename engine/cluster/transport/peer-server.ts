@@ -14,7 +14,7 @@ import {
 } from '@grpc/grpc-js'
 import { type RaftGroupId, memberId, type NodeId, type Term } from '#base/brand'
 import { hostAndPort } from '#engine/kernel/addresses'
-import { onceClosed } from '#engine/kernel/load/message-budget'
+import { onceClosed, type Recipient } from '#engine/kernel/load/message-budget'
 import type { SnapshotAnswer, TransportHandler } from '#raft/host/ports'
 import { commandLevel } from '../metadata/feature-levels.ts'
 import type { PeerSecurity } from '../tls/peer-security.ts'
@@ -24,7 +24,7 @@ import { createInjector } from './grpc-injector.ts'
 import { PeerIdentities } from './peer-identities.ts'
 import { snapshotFromWire } from './raft-codec.ts'
 import { shutDown } from './shut-down.ts'
-import { encodeStreamAnswer } from './stream-calls.ts'
+import { encodeStreamAnswer, streamAnswerBytesMax } from './stream-calls.ts'
 import {
   frameFromWire,
   originKey,
@@ -170,9 +170,18 @@ export class PeerServer {
     if (call === undefined || call.length === 0) return
     this.#checkNotGone(from, incarnation)
     refuseIf(this.#owner.outdated.get(from))
-    this.#options.onCall({ ...peerService.Call.requestDeserialize(call), from }).then(
-      (answer) => writePiece(socket, encodeStreamAnswer(sequence, answer)),
-      () => socket.destroy(),
+    const sent = Promise.withResolvers<void>()
+    const recipient: Recipient = {
+      peer: `frames of node ${from}`,
+      onSent: (act) => void sent.promise.then(act),
+      sendingBytesMax: streamAnswerBytesMax,
+    }
+    this.#options.onCall({ ...peerService.Call.requestDeserialize(call), from }, recipient).then(
+      (answer) => writePiece(socket, encodeStreamAnswer(sequence, answer), () => sent.resolve()),
+      () => {
+        socket.destroy()
+        sent.resolve()
+      },
     )
   }
 

@@ -8,16 +8,18 @@ import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { freePorts } from '#engine/kernel/free-ports'
+import { MessageBudget } from '#engine/kernel/load/message-budget'
 import { nextTurn, until } from '#engine/testing/solo-raft-group'
 import { openFrames } from './frame-stream.ts'
 import type { RemovalTombstone } from './peer-network.ts'
 import { PeerTransport } from './peer-transport.ts'
-import { streamCallBytesMax } from './stream-calls.ts'
+import { streamAnswerBytesMax, streamCallBytesMax } from './stream-calls.ts'
 
 /** Node 2 echoes the calls of node 1. Those that say "held" wait for the test. */
 async function pair(t: TestContext) {
   const ports = await freePorts(2)
   const state = { held: [] as (() => void)[], gone: undefined as RemovalTombstone | undefined }
+  const budget = new MessageBudget(systemClock)
   const start = async (self: number): Promise<PeerTransport> => {
     const transport = new PeerTransport({
       self: self as NodeId,
@@ -30,7 +32,9 @@ async function pair(t: TestContext) {
       listen: `127.0.0.1:${ports[self - 1]}`,
       peers: [{ node: (3 - self) as NodeId, address: `127.0.0.1:${ports[2 - self]}` }],
       clock: systemClock,
-      onCall: async ({ body }) => {
+      onCall: async ({ body }, recipient) => {
+        if (recipient && Buffer.from(body).includes('large'))
+          await budget.takeTurn(streamAnswerBytesMax, recipient)
         if (Buffer.from(body).includes('held')) await new Promise<void>((go) => state.held.push(go))
         return { body }
       },
@@ -97,6 +101,17 @@ test('a brief call takes fewer turns than gRPC, which carries the large ones', a
   const [onStream, byGrpc] = [await fewestTurns(true), await fewestTurns(false)]
   t.diagnostic(`${onStream} turns, by gRPC ${byGrpc}`)
   assert.ok(onStream < byGrpc)
+})
+
+test('large answers leave one after the other, and small ones pass those that wait', async (t) => {
+  const { state, call } = await pair(t)
+  const answers = Promise.all([call('large, held a'), call('large, held b')])
+  assert.equal(await call('small'), 'small')
+  assert.equal(state.held.length, 1)
+  state.held[0]?.()
+  await until(() => state.held.length === 2)
+  state.held[1]?.()
+  assert.deepEqual(await answers, ['large, held a', 'large, held b'])
 })
 
 test('a call fails as soon as its peer is gone', async (t) => {

@@ -32,6 +32,8 @@ export interface Recipient {
   readonly peer: string
   /** Calls `act` once the answer has been written, or the caller has gone. That may be at once. */
   readonly onSent: (act: () => void) => void
+  /** Lowers the share of a connection on which small answers queue behind the large ones. */
+  readonly sendingBytesMax?: number
 }
 
 export interface Turn {
@@ -42,6 +44,7 @@ export interface Turn {
 
 interface Connection {
   readonly peer: string
+  readonly sendingBytesMax: number
   sendingBytes: number
   readonly waiting: { readonly bytes: number; readonly start: () => void }[]
 }
@@ -73,10 +76,11 @@ export class MessageBudget {
   }
 
   /** Resolves when an answer of about this size may be encoded and sent. */
-  async takeTurn(bytes: number, { peer, onSent }: Recipient): Promise<Turn> {
+  async takeTurn(bytes: number, recipient: Recipient): Promise<Turn> {
     if (bytes <= messageLimits.smallBytesMax) return { waitedMs: 0, shrinkTo() {} }
     const fromMs = this.#clock.monotonicMs()
-    const connection = this.#connections.get(peer) ?? { peer, sendingBytes: 0, waiting: [] }
+    const { peer, onSent } = recipient
+    const connection = this.#connections.get(peer) ?? this.#createConnection(recipient)
     this.#connections.set(peer, connection)
     await new Promise<void>((start) => {
       connection.waiting.push({ bytes, start })
@@ -103,6 +107,10 @@ export class MessageBudget {
     })
     onSent(release)
     return { waitedMs: this.#clock.monotonicMs() - fromMs, shrinkTo }
+  }
+
+  #createConnection({ peer, sendingBytesMax = Infinity }: Recipient): Connection {
+    return { peer, sendingBytesMax, sendingBytes: 0, waiting: [] }
   }
 
   #release(bytes: number, connection: Connection): void {
@@ -137,10 +145,10 @@ export class MessageBudget {
     return usedBytes === 0 || usedBytes + bytes <= this.#bytesMax
   }
 
-  #fitsConnection(bytes: number, { sendingBytes }: Connection): boolean {
+  #fitsConnection(bytes: number, { sendingBytes, sendingBytesMax }: Connection): boolean {
     const freeShare = this.#reserveBytes > 0 ? 1 - this.#slowBytes / this.#reserveBytes : 1
     const bytesMax = this.#bytesMax * messageLimits.connectionShare * freeShare
-    return sendingBytes === 0 || sendingBytes + bytes <= bytesMax
+    return sendingBytes === 0 || sendingBytes + bytes <= Math.min(bytesMax, sendingBytesMax)
   }
 }
 
