@@ -26,7 +26,7 @@ const cases = [
   },
   {
     nodes: 3,
-    awaited: { commits: 3.1, fsyncs: 9.3, peerMessages: 30, ms: 5.6 },
+    awaited: { commits: 3.1, fsyncs: 9.3, peerMessages: 22, ms: 5.6 },
     backlog: { commits: 1.7, fsyncs: 5, peerMessages: 11.5, ms: 2.6 },
   },
 ]

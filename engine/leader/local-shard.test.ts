@@ -2,7 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startSoloShard } from '#engine/testing/solo-shard'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { until } from '#engine/testing/solo-raft-group'
+import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
+import type { Command } from '#machine'
 import type { LocalShard } from './local-shard.ts'
 
 const timeoutMs = 5_000
@@ -41,6 +44,48 @@ test('a follower refuses linearizable reads and answers stale ones', async (t) =
     await assert.rejects(ask(local, false), { code: 'NO_LEADER' }, name)
     await ask(local, true)
   }
+})
+
+const creation: Command = { type: 'CreateTask', key, definition: anyDefinition, requestHash: 1 }
+const cancel: Command = { type: 'CancelTask', key, expectedVersion: 0, requestHash: 2 }
+
+function write(shard: LocalShard, command: Command): Promise<unknown> {
+  const commands = [commandToFields(command)]
+  return shard.write({ commands, bytes: 100, returnTasks: [], returnSchedules: [] }, timeoutMs)
+}
+
+async function waitForCancel(shard: LocalShard): Promise<string | undefined> {
+  const wait = { key, states: ['CANCELLED'], maxMs: 600_000 }
+  const { tasks } = await shard.read({ tasks: [key], schedules: [], stale: false, wait }, timeoutMs)
+  return tasks[0]?.state
+}
+
+test('a wait needs no read index if an entry that is newer than the call ends it', async (t) => {
+  const { local, core } = await startSoloShard(t)
+  const readIndex = t.mock.method(core, 'readIndex')
+  await write(local, creation)
+  const [state] = await Promise.all([waitForCancel(local), write(local, cancel)])
+  assert.deepEqual([state, readIndex.mock.callCount()], ['CANCELLED', 0])
+})
+
+test('a wait that an older entry ends, or has ended, confirms the leader', async (t) => {
+  const { local, core, log } = await startSoloShard(t)
+  const readIndex = t.mock.method(core, 'readIndex')
+  await write(local, creation)
+  log.hold()
+  const { lastIndex } = core
+  const cancelled = write(local, cancel)
+  await until(() => core.lastIndex > lastIndex)
+  const waiting = waitForCancel(local)
+  log.letThrough()
+  await cancelled
+  assert.deepEqual([await waiting, readIndex.mock.callCount()], ['CANCELLED', 1])
+  assert.deepEqual([await waitForCancel(local), readIndex.mock.callCount()], ['CANCELLED', 2])
+})
+
+test('a follower without a leader refuses a wait', async (t) => {
+  const { local } = await startSoloShard(t, { leads: false })
+  await assert.rejects(waitForCancel(local), { code: 'NO_LEADER' })
 })
 
 test('a follower serves no events', async (t) => {

@@ -9,7 +9,7 @@ import type { ProducerWait } from '#engine/kernel/load/producer-wait'
 import { countCreations, isWaitBegun } from '#engine/shard/codec/command-codec'
 import type { ShardReplica } from '#engine/shard/replica'
 import { readTaskViews } from '#engine/shard/task-view'
-import { TaskWaits } from '#engine/shard/task-waits'
+import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
 import { outcomeListKeys, readTaskOrBufferedRun, type RecordReader } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { WaitingTasks } from '#engine/dispatch/lines/waiting-tasks'
@@ -138,8 +138,8 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
   async read(request: ReadRequest, timeoutMs: number): Promise<WriteAnswer> {
     // Loading comes first, because a snapshot could replace the state while it takes its time.
     if (this.replica.rows.isCold) await this.loadForRead(request)
-    await this.gate.prepareRead(request, timeoutMs)
-    if (request.wait !== undefined) await this.waits.waitUntil(request.wait)
+    if (request.wait === undefined) await this.gate.prepareRead(request, timeoutMs)
+    else await this.waitForTask(request, request.wait, timeoutMs)
     const { machine, due } = this.replica
     const tasks = readTaskViews(machine, request.tasks, request.dedupeKeys)
     const areReserved = request.dedupeKeys?.map((key) => machine.readReservation(key) !== undefined)
@@ -160,6 +160,28 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
         awaitHandshakes: tasks.map((task) => task !== undefined && waitsForHandshake(due, task)),
       }),
     }
+  }
+
+  /**
+   * Waits for a task's state, and leaves this replica ready for a linearizable read. A leader waits
+   * first, because the entry that ends the wait usually makes a read index unnecessary: an entry
+   * that was appended after the call arrived commits behind every write that had been acknowledged
+   * by then. An older entry proves nothing, since its acknowledgements may reach a deposed leader.
+   */
+  private async waitForTask(
+    request: ReadRequest,
+    wait: TaskWait,
+    timeoutMs: number,
+  ): Promise<void> {
+    const { isLeader, term, lastIndex } = this.handle
+    const untilMs = this.waits.computeEndMs(wait)
+    if (isLeader) {
+      await this.waits.waitUntil(wait, untilMs)
+      if (this.replica.appliedTerm === term && this.replica.appliedIndex > lastIndex) return
+    }
+    await this.gate.prepareRead(request, timeoutMs)
+    // The wait may have ended on a stale state, for example one in which the task did not exist yet.
+    await this.waits.waitUntil(wait, untilMs)
   }
 
   private async loadForRead(request: ReadRequest): Promise<void> {

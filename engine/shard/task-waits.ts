@@ -31,9 +31,13 @@ export class TaskWaits {
     this.clock = clock
   }
 
+  /** Returns the monotonic time at which a wait that begins now is up. */
+  computeEndMs({ maxMs }: TaskWait): number {
+    return this.clock.monotonicMs() + maxMs
+  }
+
   /** Resolves when the task is in one of the states, gone, or the time is up. */
-  async waitUntil(wait: TaskWait): Promise<void> {
-    const untilMs = this.clock.monotonicMs() + wait.maxMs
+  async waitUntil(wait: TaskWait, untilMs: number = this.computeEndMs(wait)): Promise<void> {
     for (;;) {
       const leftMs = untilMs - this.clock.monotonicMs()
       if (this.isOver(wait) || leftMs <= 0) return

@@ -2,7 +2,7 @@
 // leadership and log compaction. Requests are processed in the host's next round (round.ts).
 
 import { assert } from '#base/assert'
-import type { RaftGroupId, LogIndex, NodeId } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import type { TransferProgress } from '#base/transfer-progress'
 import type { Entry, MembershipChange, ProposeResult, RaftStatus, SnapshotMeta } from '#raft/core'
 import type { RaftGroup } from './raft-group.ts'
@@ -61,6 +61,9 @@ export interface RaftGroupHandle {
    * snapshot is being installed, and the caller must then skip the flush.
    */
   appliedMeta(): SnapshotMeta | undefined
+  readonly term: Term
+  /** The newest entry in the log, which may not be committed yet. */
+  readonly lastIndex: LogIndex
   /** The oldest entry that the log still has. */
   readonly firstIndex: LogIndex
   /**
@@ -186,6 +189,14 @@ export class HostedRaftGroup implements RaftGroupHandle {
     const { installing, core } = this.#group
     if (installing) return undefined
     return this.#metaAt(core.applied)
+  }
+
+  get term(): Term {
+    return this.#group.core.term
+  }
+
+  get lastIndex(): LogIndex {
+    return this.#group.core.lastIndex
   }
 
   get firstIndex(): LogIndex {
