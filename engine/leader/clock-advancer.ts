@@ -34,6 +34,11 @@ const parkedIntervalMs = 100
  */
 const unlistedIntervalMs = 1_000
 
+/**
+ * In a shard that is in use, a removal waits up to this long for an entry that advances the clock
+ * anyway. Under a steady load, every task would otherwise cost one more entry when it expires.
+ */
+export const removalWaitMs = 1_000
 /** This bounds the work of applying one entry, and the rows that are loaded for it. */
 const removalsPerEntryMax = 256
 
@@ -177,16 +182,28 @@ export class ClockAdvancer {
    */
   #nextDueMs(withRemovals: boolean): number | undefined {
     const { machine, due } = this.#options.replica
-    let timerMs = due.nextDueMs(withRemovals)
+    // A test clock may stand still, so that a later time would never come.
+    const canWait = this.#options.clock.expect === undefined
+    let timerMs = due.nextDueMs(withRemovals && !canWait)
+    const removalMs = withRemovals && canWait ? this.#chooseRemovalAdvanceMs() : Infinity
+    if (removalMs < (timerMs ?? Infinity)) timerMs = removalMs
     if (machine.paging.timers.accounts.incomplete.size > 0)
       timerMs = Math.min(timerMs ?? Infinity, machine.clockMs + unlistedIntervalMs)
     if (this.#parkedDueMs <= machine.clockMs) return timerMs
-    // A test clock may stand still, so that a later time would never come.
-    const canWait = this.#options.clock.expect === undefined
     return Math.min(
       timerMs ?? Infinity,
       canWait ? this.#chooseParkedAdvanceMs() : this.#parkedDueMs,
     )
+  }
+
+  /**
+   * Returns when the next removal gets an entry of its own. A shard that has not advanced for a
+   * while expects no other entry, and removals that are long overdue follow each other at once.
+   */
+  #chooseRemovalAdvanceMs(): number {
+    const { machine, due } = this.#options.replica
+    const removalMs = due.nextRemovalMs()
+    return Math.max(removalMs, Math.min(removalMs, machine.clockMs) + removalWaitMs)
   }
 
   /**

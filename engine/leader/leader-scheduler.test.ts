@@ -9,6 +9,7 @@ import { propose } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { plainDefinition } from '#machine'
 import { clockLagMaxMs } from '#engine/dispatch/executors/executor-session'
+import { removalWaitMs } from './clock-advancer.ts'
 import {
   create,
   type Fixture,
@@ -68,6 +69,33 @@ async function moveClock(fixture: Fixture): Promise<void> {
   scheduler.runPass()
   await until(() => replica.machine.clockMs === clock.wallMs())
 }
+
+test('a removal waits for another entry, but not for long, and not in an idle shard', async (t) => {
+  const fixture = await startScheduler(t)
+  const { clock, replica, scheduler } = fixture
+  const pass = async (ms: number): Promise<void> => {
+    clock.pass(ms)
+    scheduler.runPass()
+    await until(() => scheduler.isSettled)
+  }
+  await propose(fixture, { type: 'AdvanceClock', clockMs: clock.wallMs(), sparesSessions: false })
+  for (const retentionMs of [5_000, 5_100, 5_200, 6_100]) {
+    const key = `default/${retentionMs}`
+    const definition = { ...anyDefinition, retentionMs }
+    await propose(fixture, { type: 'CreateTask', key, definition, requestHash: 0 })
+    await propose(fixture, { type: 'CancelTask', key, expectedVersion: 0, requestHash: 0 })
+  }
+  await pass(5_000)
+  assert.equal(replica.machine.taskCount, 3)
+  await pass(removalWaitMs - 1)
+  assert.equal(replica.machine.taskCount, 3)
+  await pass(1)
+  assert.equal(replica.machine.taskCount, 1)
+  await pass(100)
+  assert.equal(replica.machine.taskCount, 1)
+  await createAndStart(fixture, 'default/due')
+  assert.equal(replica.machine.readTask('default/6100'), undefined)
+})
 
 test('sessions keep their life when the agreed time jumps little by little (LEADER-5)', async (t) => {
   const fixture = await startScheduler(t)
