@@ -91,11 +91,10 @@ export class ClockQuorum {
     const walls: number[] = []
     for (const voter of voters) {
       const wall = voter === this.self ? this.clock.wallMs() : this.lowestWallMs(voter, nowMs)
-      if (wall !== undefined) walls.push(wall)
+      if (wall !== undefined) insertDescending(walls, wall)
     }
     const majority = Math.floor(voters.length / 2) + 1
     if (walls.length < majority) return undefined
-    walls.sort((a, b) => b - a)
     return Math.floor(walls[majority - 1] as number)
   }
 
@@ -123,9 +122,8 @@ export class ClockQuorum {
     const walls: number[] = []
     for (const node of nodes) {
       const wall = node === this.self ? ownMs : this.highestWallMs(node, nowMs)
-      if (wall !== undefined) walls.push(wall)
+      if (wall !== undefined) insertDescending(walls, wall)
     }
-    walls.sort((a, b) => b - a)
     const majority = Math.floor(Math.min(voters, nodes.length) / 2) + 1
     const position = Math.max(0, majority - 1 - (nodes.length - walls.length))
     return Math.ceil(walls[position] ?? ownMs)
@@ -187,6 +185,14 @@ export class ClockQuorum {
     }
     return result.sort((a, b) => a.node - b.node)
   }
+}
+
+/** Every timestamp sorts a few clocks, for which `sort` would allocate a work area each time. */
+function insertDescending(sorted: number[], value: number): void {
+  let at = sorted.length
+  for (; at > 0 && (sorted[at - 1] as number) < value; at -= 1)
+    sorted[at] = sorted[at - 1] as number
+  sorted[at] = value
 }
 
 /** Returns a lower bound of the peer's clock at this node's monotonic time `nowMs`. */

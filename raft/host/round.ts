@@ -159,27 +159,27 @@ export class RoundRunner {
 
   private runRound(untilMs: number): void {
     this.roundCount += 1
-    const groups = [...this.dirty]
-    this.dirty.clear()
-    for (const [position, group] of groups.entries()) {
-      if (position > 0 && this.clock.monotonicMs() >= untilMs) {
-        // For fairness, the skipped Raft groups go before those that woke meanwhile.
-        const woken = [...this.dirty]
-        this.dirty.clear()
-        for (const late of [...groups.slice(position), ...woken]) this.dirty.add(late)
-        break
-      }
-      if (group.installing || group.isClosed) continue
-      group.stepInputs()
-      while (group.core.hasOutput() && !group.installing) {
-        this.handleOutput(group, group.core.takeOutput())
-      }
-      group.hasStagedSnapshot = false
-      if (!group.applyQueue.isEmpty) this.applier.add(group)
+    // Raft groups that wake meanwhile join the end of the set and wait for the next round. Those
+    // for which the time does not suffice stay ahead of them.
+    let leftCount = this.dirty.size
+    for (const group of this.dirty) {
+      this.dirty.delete(group)
+      if (!group.installing && !group.isClosed) this.step(group)
+      leftCount -= 1
+      if (leftCount === 0 || this.clock.monotonicMs() >= untilMs) break
     }
     this.outgoing.flush()
     this.startWrite()
     this.applier.applyAwaited(untilMs)
+  }
+
+  private step(group: RaftGroup): void {
+    group.stepInputs()
+    while (group.core.hasOutput() && !group.installing) {
+      this.handleOutput(group, group.core.takeOutput())
+    }
+    group.hasStagedSnapshot = false
+    if (!group.applyQueue.isEmpty) this.applier.add(group)
   }
 
   private handleOutput(group: RaftGroup, output: RaftOutput): void {

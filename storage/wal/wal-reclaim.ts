@@ -75,6 +75,7 @@ export class WalReclaimer {
 
   /** Call after each durable frame: deletes unneeded segments in the background. */
   async deleteUnneeded(): Promise<void> {
+    if (this.#sealed.length === 0) return
     const needed = this.#ledger.oldestSegment() ?? Number.MAX_SAFE_INTEGER
     while (this.#sealed.length > 0 && (this.#sealed[0] as RecoveredSegment).sequence < needed) {
       const { sequence } = this.#sealed.shift() as RecoveredSegment

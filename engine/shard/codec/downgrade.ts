@@ -2,6 +2,7 @@
 // ignore a field that it does not know, and its replicas would diverge (TOPOLOGY-17). Each command
 // and field declares the level that introduced it in its layout.
 
+import { latestLevel } from '#base/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import {
   type CommandFields,
@@ -20,6 +21,7 @@ export function downgrade(
   commands: readonly CommandFields[],
   level: number,
 ): readonly CommandFields[] | SchedulerError {
+  if (level >= latestLevel) return commands
   const highest = 31 - Math.clz32(levelsIn(commands))
   if (highest <= level) return commands
   let tooNew: string | undefined
