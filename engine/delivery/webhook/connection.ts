@@ -2,7 +2,7 @@
 // its socket with the first, or ahead of a peak.
 
 import type { Socket } from 'node:net'
-import { type buildConnector, Client } from 'undici'
+import { type buildConnector, Client, errors } from 'undici'
 import { assert, defined } from '#base/assert'
 import { type Connector, probeAfterMs } from './connector.ts'
 import type { Carrier, Delivery } from './delivery.ts'
@@ -16,6 +16,8 @@ const keepAliveMsMax = 60_000
 const idleProbeMs = 3_000
 /** The limit is generous, because a response that exceeds it loses its body and its connection. */
 const responseHeaderBytesMax = 64 * 1_024
+/** undici would create this error for each client, and a stack trace is costly. */
+const closedByUs = new errors.ClientDestroyedError()
 
 interface Options {
   readonly connector: Connector
@@ -123,7 +125,7 @@ export class Connection implements Carrier {
     if (this.mayAge && this.history !== 'ACTIVE') this.#socket?.setKeepAlive(true, probeAfterMs)
     this.idleSinceMs = Infinity
     delivery.connecting(this, nowMs)
-    this.#client.dispatch(delivery.request, delivery)
+    this.#client.dispatch(delivery.buildRequest(), delivery)
   }
 
   settled(clean: boolean): void {
@@ -143,6 +145,6 @@ export class Connection implements Carrier {
   close(): void {
     this.isClosed = true
     this.#early?.close()
-    this.#client.destroy(null, () => {})
+    this.#client.destroy(closedByUs, () => {})
   }
 }

@@ -21,6 +21,7 @@ import { mayBeSent } from '../lease-deadline.ts'
 import { setHeader } from './authentication.ts'
 import type { Destination } from './destination.ts'
 import { findPartialHead } from './lenient-parser.ts'
+import type { PreparedRequest, RequestPreparer } from './request.ts'
 import { reportTokenHeader } from './request-headers.ts'
 import {
   describeErrorResponse,
@@ -43,6 +44,7 @@ export const responseBytesMax = 1024 * 1024
 
 export interface DeliveryOwner {
   readonly clock: Clock
+  readonly preparer: Pick<RequestPreparer, 'buildHeaders'>
   /** Says why the delivery has got no connection within `waitMs`. */
   explainWait(delivery: Delivery, waitMs: number): string
   /** Called once, when the report is ready. */
@@ -79,8 +81,6 @@ const staleWithinMs = 1_000
 
 export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   readonly attempt: WebhookAttempt
-  readonly destination: Destination
-  readonly request: Dispatcher.DispatchOptions
   /** The index in the list of attempts in flight, which in-flight.ts maintains. */
   position = -1
   queuedMs = 0
@@ -98,11 +98,11 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   private report: AttemptReport | undefined
   private readonly owner: DeliveryOwner
   private stage: Stage = 'WAITING'
-  private readonly waitMs: number
   /** The OAuth server whose token the attempt is waiting for, or ''. */
   tokenHost = ''
   token = ''
-  private readonly headersSent: string[]
+  private readonly prepared: PreparedRequest
+  private hasReportToken = false
   private carrier: Carrier | undefined
   private startedAtMs: number
   private controller: Dispatcher.DispatchController | undefined
@@ -112,27 +112,39 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   private receivedBytes = 0
   private isCut = false
 
-  constructor(options: {
-    readonly attempt: WebhookAttempt
-    readonly destination: Destination
-    /** The headers as alternating names and values. */
-    readonly headers: string[]
-    readonly done: (report: AttemptReport) => void
-    readonly owner: DeliveryOwner
-  }) {
-    this.attempt = options.attempt
-    this.destination = options.destination
-    this.done = options.done
-    this.owner = options.owner
-    this.startedAtMs = options.owner.clock.wallMs()
-    this.waitMs = Math.min(options.attempt.timeoutMs, connectionWaitMsMax)
-    this.deadlineMs = options.owner.clock.monotonicMs() + this.waitMs
-    this.headersSent = options.headers
-    const { method, body } = options.attempt.webhook
-    this.request = {
-      path: options.destination.path,
+  constructor(
+    owner: DeliveryOwner,
+    attempt: WebhookAttempt,
+    prepared: PreparedRequest,
+    done: (report: AttemptReport) => void,
+  ) {
+    this.owner = owner
+    this.attempt = attempt
+    this.prepared = prepared
+    this.done = done
+    this.startedAtMs = owner.clock.wallMs()
+    this.deadlineMs = owner.clock.monotonicMs() + this.waitMs
+  }
+
+  get destination(): Destination {
+    return this.prepared.destination
+  }
+
+  private get waitMs(): number {
+    return Math.min(this.attempt.timeoutMs, connectionWaitMsMax)
+  }
+
+  /** Builds and signs the request, for the connection that has been assigned. */
+  buildRequest(): Dispatcher.DispatchOptions {
+    const { attempt, prepared } = this
+    const { method, body } = attempt.webhook
+    const headers = this.owner.preparer.buildHeaders(attempt, prepared)
+    if (prepared.oauth) setHeader(headers, ['authorization', `Bearer ${this.token}`])
+    this.hasReportToken = headers.includes(reportTokenHeader)
+    return {
+      path: prepared.destination.path,
       method,
-      headers: options.headers,
+      headers,
       body: body.length === 0 ? null : body,
     }
   }
@@ -153,11 +165,10 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     this.deadlineMs = monotonicMs + this.attempt.timeoutMs
   }
 
-  /** Adds the OAuth token once it has arrived. The attempt then waits for a connection. */
+  /** Takes the OAuth token once it has arrived. The attempt then waits for a connection. */
   authorize(token: string): void {
     this.token = token
     this.tokenHost = ''
-    setHeader(this.headersSent, ['authorization', `Bearer ${token}`])
   }
 
   get awaitsAnswer(): boolean {
@@ -346,7 +357,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
    * because a retry would start the same work again.
    */
   private finishAccepted(withinMs: number): void {
-    if (this.headersSent.includes(reportTokenHeader)) {
+    if (this.hasReportToken) {
       this.finish('ACCEPTED', 'NONE', { backoffMs: withinMs })
       return
     }

@@ -5,10 +5,9 @@ import test from 'node:test'
 import { version } from '#engine/kernel/version'
 import { buildAttempt } from '../testing/test-servers.ts'
 import { setHeader } from './authentication.ts'
-import { isReservedHeader, buildWebhookHeaders } from './request-headers.ts'
+import { buildWebhookHeaders, explainInvalidHeader, isReservedHeader } from './request-headers.ts'
 
-function asObject(headers: string[] | string): Record<string, string> {
-  assert.ok(Array.isArray(headers), String(headers))
+function asObject(headers: string[]): Record<string, string> {
   const pairs: [string, string][] = []
   for (let i = 0; i < headers.length; i += 2) pairs.push([headers[i] ?? '', headers[i + 1] ?? ''])
   const names = pairs.map(([name]) => name.toLowerCase())
@@ -96,10 +95,10 @@ test('headers that can not be sent are refused by name', () => {
   ]
   for (const [name, value] of bad) {
     const attempt = buildAttempt('http://x/', { webhook: { headers: { [name]: value } } })
-    assert.equal(typeof buildWebhookHeaders(attempt, 0), 'string', JSON.stringify([name, value]))
+    assert.notEqual(explainInvalidHeader(attempt.webhook), '', JSON.stringify([name, value]))
   }
   const attempt = buildAttempt('http://x/', { webhook: { contentType: 'a\r\nb: c' } })
-  assert.equal(buildWebhookHeaders(attempt, 0), 'the content type can not be in a header')
+  assert.equal(explainInvalidHeader(attempt.webhook), 'the content type can not be in a header')
 })
 
 // If this broke, a receiver would get a task's own header beside the credential's.

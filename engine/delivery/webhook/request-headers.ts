@@ -3,7 +3,7 @@
 
 import type { SignedHead, SigningKey } from '#engine/catalog/secrets/signing-key'
 import { version } from '#engine/kernel/version'
-import type { WebhookAttempt } from '../attempt.ts'
+import type { Content, WebhookAttempt } from '../attempt.ts'
 
 const userAgent = `schedd/${version}`
 
@@ -44,16 +44,27 @@ export const reportTokenHeader = 'task-report-token'
 
 const noKeys: readonly SigningKey[] = []
 
+/** Says why a webhook's content type or own headers cannot be sent, or returns ''. */
+export function explainInvalidHeader({ contentType, headers }: Content): string {
+  if (!validValue.test(contentType)) return 'the content type can not be in a header'
+  for (const name in headers) {
+    if (!validName.test(name)) return `${JSON.stringify(name)} can not be the name of a header`
+    if (!validValue.test(headers[name] ?? '') && !isReservedInWebhook(name.toLowerCase()))
+      return `the value of header ${name} has a character not allowed there`
+  }
+  return ''
+}
+
 /**
- * Returns the headers as alternating names and values, with one signature per key. Returns an error
- * message if a header is invalid.
+ * Returns the headers as alternating names and values, with one signature per key. The webhook must
+ * have passed `explainInvalidHeader`.
  */
 export function buildWebhookHeaders(
   attempt: WebhookAttempt,
   wallMs: number,
   keys: readonly SigningKey[] = noKeys,
-): string[] | string {
-  const { taskId, renewedKey: idempotencyKey = taskId, webhook } = attempt
+): string[] {
+  const { taskId, renewedKey: idempotencyKey = taskId, webhook, stamp } = attempt
   const id = toMessageId(idempotencyKey)
   const timestamp = `${Math.floor(wallMs / 1_000)}`
   const headers = [
@@ -74,15 +85,12 @@ export function buildWebhookHeaders(
     'scheduled-time',
     formatInstant(attempt.scheduledMs),
   ]
-  if (keys.length > 0) {
-    const signatures = keys.map((key) => key.sign({ id, timestamp }, webhook.body))
-    headers.push('webhook-signature', signatures.join(' '))
-  }
-  if (attempt.stamp !== undefined) {
-    headers.push('task-stamp', attempt.stamp)
-    if (keys.length > 0) {
-      headers.push('task-stamp-signature', signStamp(attempt.stamp, { id, timestamp }, keys))
-    }
+  const isSigned = keys.length > 0
+  if (isSigned)
+    headers.push('webhook-signature', signWithAll(keys, { id, timestamp }, webhook.body))
+  if (stamp !== undefined) {
+    headers.push('task-stamp', stamp)
+    if (isSigned) headers.push('task-stamp-signature', signStamp(keys, { id, timestamp }, stamp))
   }
   if (attempt.maxAttempts > 0) headers.push('task-max-attempts', `${attempt.maxAttempts}`)
   if (attempt.scheduleId !== '') headers.push('schedule-id', attempt.scheduleId)
@@ -92,11 +100,16 @@ export function buildWebhookHeaders(
     if (traceparent !== '') headers.push('traceparent', traceparent)
     if (tracestate !== '') headers.push('tracestate', tracestate)
   }
-  if (webhook.contentType !== '') {
-    if (!validValue.test(webhook.contentType)) return 'the content type can not be in a header'
-    headers.push('content-type', webhook.contentType)
-  }
-  return addUserHeaders(headers, webhook.headers)
+  if (webhook.contentType !== '') headers.push('content-type', webhook.contentType)
+  addUserHeaders(headers, webhook.headers)
+  return headers
+}
+
+function signWithAll(keys: readonly SigningKey[], head: SignedHead, body: Uint8Array): string {
+  let signatures = ''
+  for (let at = 0; at < keys.length; at += 1)
+    signatures += (at === 0 ? '' : ' ') + (keys[at] as SigningKey).sign(head, body)
+  return signatures
 }
 
 /**
@@ -105,13 +118,11 @@ export function buildWebhookHeaders(
  * signature cannot pass for that of a request.
  */
 function signStamp(
-  stamp: string,
-  { id, timestamp }: SignedHead,
   keys: readonly SigningKey[],
+  { id, timestamp }: SignedHead,
+  stamp: string,
 ): string {
-  const head = { id, timestamp: `stamp-${timestamp}` }
-  const bytes = Buffer.from(stamp)
-  return keys.map((key) => key.sign(head, bytes)).join(' ')
+  return signWithAll(keys, { id, timestamp: `stamp-${timestamp}` }, Buffer.from(stamp))
 }
 
 /**
@@ -122,21 +133,13 @@ function toMessageId(taskId: string): string {
   return taskId.includes('.') ? taskId.replaceAll('.', '%2E') : taskId
 }
 
-function addUserHeaders(
-  headers: string[],
-  userHeaders: Readonly<Record<string, string>>,
-): string[] | string {
+function addUserHeaders(headers: string[], userHeaders: Content['headers']): void {
   for (const name in userHeaders) {
     const value = userHeaders[name] ?? ''
-    if (!validName.test(name)) return `${JSON.stringify(name)} can not be the name of a header`
     const lowerName = name.toLowerCase()
-    if (isReservedInWebhook(lowerName)) continue
-    if (!validValue.test(value))
-      return `the value of header ${name} has a character not allowed there`
     if (lowerName === 'user-agent') headers[headers.indexOf(lowerName) + 1] = value
-    else headers.push(name, value)
+    else if (!isReservedHeader(lowerName)) headers.push(name, value)
   }
-  return headers
 }
 
 // Attempts in a burst share their due time, so the last text is cached.

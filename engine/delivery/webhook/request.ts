@@ -1,20 +1,24 @@
-// Prepares a webhook request: destination, headers, signatures and credential.
+// Prepares a webhook request in two steps. When the attempt starts, its destination and secrets are
+// resolved and checked. Its headers are built and signed only once it has a connection: in a peak,
+// most attempts wait for one, and would carry their headers into V8's old generation.
 
 import type { Clock } from '#base/clock'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { CredentialMaterial, SecretSource } from '#engine/catalog/secrets/secret-source'
+import type { SigningKey } from '#engine/catalog/secrets/signing-key'
 import { memoized } from '#engine/kernel/caches'
 import { joinKey } from '#engine/machine/qualified-name'
 import type { AttemptReport, ExpectedWebhook, WebhookAttempt } from '../attempt.ts'
 import { credentialHeader, resolveRequestAuth, setHeader } from './authentication.ts'
 import { createDestinationParser, type Destination, parseDestination } from './destination.ts'
 import type { OauthClient } from './oauth-tokens.ts'
-import { reportTokenHeader, buildWebhookHeaders } from './request-headers.ts'
+import { buildWebhookHeaders, explainInvalidHeader, reportTokenHeader } from './request-headers.ts'
 
 export interface PreparedRequest {
   readonly destination: Destination
-  /** The headers as alternating names and values. */
-  readonly headers: string[]
+  readonly keys: readonly SigningKey[]
+  /** The header of a credential other than OAuth or a client certificate. */
+  readonly authHeader?: readonly [name: string, value: string] | undefined
   /**
    * Set if the request cannot be sent. It gives the reason, and its outcome says whether to retry.
    */
@@ -22,8 +26,6 @@ export interface PreparedRequest {
   /** The OAuth client whose token the request needs. */
   readonly oauth?: OauthClient
 }
-
-export type Prepare = (attempt: WebhookAttempt) => PreparedRequest
 
 export interface PreparerOptions {
   readonly clock: Clock
@@ -60,32 +62,45 @@ export function findDestination(
   return { ...destination, certificate: certificateOf(material) }
 }
 
-export function createPreparer(parts: PreparerOptions): Prepare {
-  const destinationOf = createDestinationParser()
-  const { timestampClock = parts.clock } = parts
-  return (attempt) => {
-    const destination = destinationOf(attempt.webhook.url)
+const authHeaderOf = memoized(credentialHeader)
+
+export class RequestPreparer {
+  readonly #options: PreparerOptions
+  readonly #destinationOf = createDestinationParser()
+
+  constructor(options: PreparerOptions) {
+    this.#options = options
+  }
+
+  prepare(attempt: WebhookAttempt): PreparedRequest {
+    const destination = this.#destinationOf(attempt.webhook.url)
     if (destination.refusal !== '') return refused(destination, destination.refusal)
-    const proof = resolveRequestAuth(parts.secrets, attempt, destination)
+    const proof = resolveRequestAuth(this.#options.secrets, attempt, destination)
     // An operator can fix the cause while the task waits for its next attempt.
     if (typeof proof === 'string') return refused(destination, proof, 'FAILED_RETRYABLE')
-    const headers = buildWebhookHeaders(attempt, timestampClock.wallMs(), proof.keys)
-    if (typeof headers === 'string') return refused(destination, headers)
-    const reportToken = parts.reportTokens?.create({
+    const invalid = explainInvalidHeader(attempt.webhook)
+    if (invalid !== '') return refused(destination, invalid)
+    const { keys, credential } = proof
+    if (credential === undefined) return { destination, keys }
+    const { material } = credential
+    if (material.type === 'oauth') return { destination, keys, oauth: material }
+    if (material.type === 'tls') {
+      return { destination: { ...destination, certificate: certificateOf(material) }, keys }
+    }
+    return { destination, keys, authHeader: authHeaderOf(material) }
+  }
+
+  /** Returns the headers as alternating names and values. */
+  buildHeaders(attempt: WebhookAttempt, { keys, authHeader }: PreparedRequest): string[] {
+    const { clock, timestampClock = clock, reportTokens } = this.#options
+    const headers = buildWebhookHeaders(attempt, timestampClock.wallMs(), keys)
+    const reportToken = reportTokens?.create({
       key: joinKey(attempt.namespace, attempt.taskId),
       token: attempt.token,
     })
     if (reportToken !== undefined) headers.push(reportTokenHeader, reportToken)
-    const { credential } = proof
-    if (credential === undefined) return { destination, headers }
-    const { material } = credential
-    if (material.type === 'oauth') return { destination, headers, oauth: material }
-    if (material.type === 'tls') {
-      return { destination: { ...destination, certificate: certificateOf(material) }, headers }
-    }
-    const header = credentialHeader(material)
-    if (header !== undefined) setHeader(headers, header)
-    return { destination, headers }
+    if (authHeader !== undefined) setHeader(headers, authHeader)
+    return headers
   }
 }
 
@@ -94,5 +109,5 @@ function refused(
   error: string,
   outcome: AttemptReport['outcome'] = 'FAILED_PERMANENT',
 ): PreparedRequest {
-  return { destination, headers: [], refusal: { outcome, error } }
+  return { destination, keys: [], refusal: { outcome, error } }
 }

@@ -54,6 +54,20 @@ async function recorder(t: TestContext) {
   return { server, seen }
 }
 
+test('an attempt that waits for a connection is signed only when it gets one', async (t) => {
+  const { server, seen } = await recorder(t)
+  let wallMs = 1_000
+  const timestampClock = { wallMs: () => wallMs }
+  const executor = testExecutor(t, { connectionsPerOrigin: 1, timestampClock })
+  const reports = [1, 2].map(() => report(executor, buildAttempt(server.url)))
+  wallMs = 2_000
+  await Promise.all(reports)
+  assert.deepEqual(
+    seen.map(({ headers }) => headers['webhook-timestamp']),
+    ['1', '2'],
+  )
+})
+
 test('requests are signed by the secret they name, or by `default`, or not at all', async (t) => {
   const { server, seen } = await recorder(t)
   const send = async (secrets: SecretSource, webhook: Partial<WebhookRequest>) => {

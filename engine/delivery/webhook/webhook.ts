@@ -17,11 +17,10 @@ import { createConnector, type Route } from './connector.ts'
 import { connectionWaitMsMax, Delivery, type DeliveryOwner } from './delivery.ts'
 import { type OauthClient, OauthTokens } from './oauth-tokens.ts'
 import {
-  createPreparer,
   findDestination,
-  type Prepare,
   type PreparedRequest,
   type PreparerOptions,
+  RequestPreparer,
 } from './request.ts'
 import { ReusePolicy } from './reuse-policy.ts'
 
@@ -49,7 +48,7 @@ const retryTimeoutMsMin = 100
 export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner {
   readonly clock: Clock
   readonly connections: Connections
-  private readonly prepare: Prepare
+  readonly preparer: RequestPreparer
   private readonly secrets: PreparerOptions['secrets']
   private readonly tokens: OauthTokens
   private readonly underWay: InFlightAttempts<Delivery>
@@ -63,7 +62,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     this.clock = clock
     this.underWay = new InFlightAttempts({ max: concurrency, limit: 'webhook.concurrency', clock })
     this.secrets = options.secrets
-    this.prepare = createPreparer(options)
+    this.preparer = new RequestPreparer(options)
     const resolve = options.resolve
       ? createResolver({ clock, resolve: options.resolve })
       : createMachineResolver(systemLookupsMax)
@@ -121,7 +120,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   }
 
   start(attempt: WebhookAttempt, done: Done): RunningAttempt {
-    const request = this.prepare(attempt)
+    const request = this.preparer.prepare(attempt)
     if (request.oauth === undefined) return this.send(request, attempt, done)
     return this.sendWithToken(request, attempt, done)
   }
@@ -143,17 +142,14 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
       // for the response.
       const timeoutMs = Math.floor((endMs - this.clock.monotonicMs()) / 2)
       if (report.status !== 401 || timeoutMs < retryTimeoutMsMin) done(report)
-      else running = this.send(this.prepare(attempt), { ...attempt, timeoutMs }, done)
+      else running = this.send(this.preparer.prepare(attempt), { ...attempt, timeoutMs }, done)
     })
     return { cut: (why) => running.cut(why) }
   }
 
-  private send(
-    { destination, headers, refusal, oauth }: PreparedRequest,
-    attempt: WebhookAttempt,
-    done: Done,
-  ): Delivery {
-    const delivery = new Delivery({ attempt, destination, headers, done, owner: this })
+  private send(request: PreparedRequest, attempt: WebhookAttempt, done: Done): Delivery {
+    const { refusal, oauth } = request
+    const delivery = new Delivery(this, attempt, request, done)
     if (!this.underWay.enter(delivery)) return delivery
     if (refusal !== undefined) {
       delivery.fail(refusal.outcome, `never sent: ${refusal.error}`, 'CONFIGURATION')
