@@ -14,6 +14,8 @@ export class SessionDeadline {
    */
   readonly shared: SharedArrayBuffer
   readonly #cells: BigInt64Array
+  /** The attempts of one run share this object. */
+  #lease: LeaseDeadline = { session: this, run: 0 }
 
   /** Pass `shared` to read another thread's deadline. */
   constructor(shared: SharedArrayBuffer = new SharedArrayBuffer(16)) {
@@ -34,9 +36,10 @@ export class SessionDeadline {
     if (until > Atomics.load(this.#cells, 0)) Atomics.store(this.#cells, 0, until)
   }
 
-  /** Returns the deadline for an attempt that starts now. */
-  lease(): LeaseDeadline {
-    return { session: this, run: this.#run() }
+  /** Returns the deadline for an attempt of this run, or else for one that starts now. */
+  lease(run: number = this.#run()): LeaseDeadline {
+    if (this.#lease.run !== run) this.#lease = { session: this, run }
+    return this.#lease
   }
 
   holds(run: number, nowMs: number): boolean {

@@ -6,7 +6,7 @@
 // costs several times as much. Targets and payloads are copied in their stored form. Both threads
 // run the same build, so the layouts can change freely.
 
-import { Packr } from 'msgpackr'
+import { Packr, RESET_BUFFER_MODE } from 'msgpackr'
 import type { DecryptedCredential } from '#engine/catalog/secrets/secret-source'
 import { readWebhookTarget } from '#engine/shard/codec/spec-parts'
 import type { FailureKind } from '#machine'
@@ -69,13 +69,10 @@ export interface FromThread {
   readonly isStopped: boolean
 }
 
-export type SecretUpdate =
-  | { readonly type: 'keys'; readonly name: string; readonly lookup: Lookup<readonly string[]> }
-  | {
-      readonly type: 'credential'
-      readonly name: string
-      readonly lookup: Lookup<DecryptedCredential>
-    }
+export type SecretUpdate = { readonly namespace: string; readonly id: string } & (
+  | { readonly type: 'keys'; readonly lookup: Lookup<readonly string[]> }
+  | { readonly type: 'credential'; readonly lookup: Lookup<DecryptedCredential> }
+)
 
 /** The result of looking up a secret. It is undefined if no secret has that name. */
 export type Lookup<Value> = { readonly value: Value } | { readonly error: string } | undefined
@@ -120,7 +117,7 @@ export type ReportFields = [
   startedAtMs: number,
   endedAtMs: number,
   error: string,
-  response: Uint8Array,
+  response: Uint8Array | null,
   details: [kind: FailureKind, errorType: string, contentType: string, truncated: boolean] | null,
   retryAfterMs: number,
   backoffMs: number | null,
@@ -133,7 +130,9 @@ const nothing = new Uint8Array(0)
 
 /** Packs the items into a buffer of their own, which can be transferred to another thread. */
 export function pack(items: readonly Order[] | readonly ReportFields[]): Uint8Array<ArrayBuffer> {
-  return new Uint8Array(packr.pack(items))
+  // In this mode msgpackr writes over the same bytes next time. Otherwise it would fill and abandon
+  // its large buffers, which only a full collection frees.
+  return new Uint8Array(packr.pack(items, RESET_BUFFER_MODE))
 }
 
 export function unpack<Item extends Order | ReportFields>(bytes: Uint8Array): Item[] {
@@ -142,7 +141,8 @@ export function unpack<Item extends Order | ReportFields>(bytes: Uint8Array): It
 
 export function toStartFields(
   attempt: StoredWebhookAttempt,
-  { run, trust }: { readonly run: number; readonly trust: number },
+  run: number,
+  trust: number,
 ): StartFields {
   const { webhook } = attempt
   const { trace } = webhook
@@ -206,7 +206,7 @@ export function toReportFields(run: number, report: AttemptReport): ReportFields
     report.startedAtMs,
     report.endedAtMs,
     report.error,
-    report.response,
+    report.response.length === 0 ? null : report.response,
     details === undefined
       ? null
       : [details.kind, details.errorType, details.contentType, details.truncated],
@@ -218,17 +218,16 @@ export function toReportFields(run: number, report: AttemptReport): ReportFields
 }
 
 export function fromReportFields(f: ReportFields): AttemptReport {
-  const [, outcome, status, startedAtMs, endedAtMs, error, bytes, details, retryAfterMs] = f
-  // Copy the response, so that it does not keep the whole message buffer alive.
-  const response = bytes.length === 0 ? nothing : new Uint8Array(bytes)
+  const details = f[7]
   const report: Writable<AttemptReport> = {
-    outcome,
-    status,
-    error,
-    response,
-    startedAtMs,
-    endedAtMs,
-    retryAfterMs,
+    outcome: f[1],
+    status: f[2],
+    error: f[5],
+    // Copy the response, so that it does not keep the whole message buffer alive.
+    response: f[6] === null ? nothing : new Uint8Array(f[6]),
+    startedAtMs: f[3],
+    endedAtMs: f[4],
+    retryAfterMs: f[8],
   }
   if (details !== null) {
     const [kind, errorType, contentType, truncated] = details

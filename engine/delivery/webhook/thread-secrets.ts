@@ -16,21 +16,27 @@ export class SecretSender {
   private readonly source: SecretSource
   /** The value last sent for each existing secret, compared by identity. */
   private readonly sent = new Map<string, unknown>()
+  private readonly updates: SecretUpdate[] = []
 
   constructor(source: SecretSource) {
     this.source = source
   }
 
-  /** Returns the attempt's secrets that have changed since they were last sent. */
-  collectUpdates({ namespace, webhook }: ExpectedWebhook): SecretUpdate[] {
-    const updates: SecretUpdate[] = []
+  /** Takes the updates that have been collected, for the next message. */
+  take(): SecretUpdate[] {
+    return this.updates.splice(0)
+  }
+
+  /** Collects the attempt's secrets that have changed since they were last sent. */
+  collect({ namespace, webhook }: ExpectedWebhook): void {
+    const { updates } = this
     if (webhook.unsigned !== true) {
       const id = webhook.signingSecret || defaultSecret
       const name = joinKey(namespace, id)
       const found = lookUp(() => this.source.signingKeys(namespace, id))
       if (this.isNew(`keys ${name}`, found)) {
         const lookup = mapLookup(found, (keys) => keys.map((key) => key.text))
-        updates.push({ type: 'keys', name, lookup })
+        updates.push({ type: 'keys', namespace, id, lookup })
       }
     }
     const { credential: id = '' } = webhook
@@ -38,9 +44,8 @@ export class SecretSender {
       const name = joinKey(namespace, id)
       const lookup = lookUp(() => this.source.credential(namespace, id))
       if (this.isNew(`credential ${name}`, lookup))
-        updates.push({ type: 'credential', name, lookup })
+        updates.push({ type: 'credential', namespace, id, lookup })
     }
-    return updates
   }
 
   private isNew(name: string, found: Lookup<unknown>): boolean {
@@ -65,36 +70,41 @@ function mapLookup<From, To>(found: Lookup<From>, map: (value: From) => To): Loo
   return found === undefined || 'error' in found ? found : { value: map(found.value) }
 }
 
+/** Secrets by namespace and id. A joined key would have to be built and hashed for each attempt. */
+type SecretTable<Value> = Map<string, Map<string, Lookup<Value>>>
+
 /** The webhook thread's copy of the secrets. */
 export class ReceivedSecrets implements SecretSource {
-  private readonly keys = new Map<string, Lookup<readonly SigningKey[]>>()
-  private readonly credentials = new Map<string, Lookup<DecryptedCredential>>()
+  private readonly keys: SecretTable<readonly SigningKey[]> = new Map()
+  private readonly credentials: SecretTable<DecryptedCredential> = new Map()
 
   applyUpdate(update: SecretUpdate): void {
-    const { name } = update
-    if (update.type === 'credential') remember(this.credentials, name, update.lookup)
+    if (update.type === 'credential') remember(this.credentials, update, update.lookup)
     else {
       const keys = mapLookup(update.lookup, (texts) => texts.map(parseSigningKey))
-      remember(this.keys, name, keys)
+      remember(this.keys, update, keys)
     }
   }
 
   signingKeys(namespace: string, id: string): readonly SigningKey[] | undefined {
-    return unwrapLookup(this.keys.get(joinKey(namespace, id)))
+    return unwrapLookup(this.keys.get(namespace)?.get(id))
   }
 
   credential(namespace: string, id: string): DecryptedCredential | undefined {
-    return unwrapLookup(this.credentials.get(joinKey(namespace, id)))
+    return unwrapLookup(this.credentials.get(namespace)?.get(id))
   }
 }
 
 function remember<Value>(
-  known: Map<string, Lookup<Value>>,
-  name: string,
+  table: SecretTable<Value>,
+  { namespace, id }: SecretUpdate,
   lookup: Lookup<Value>,
 ): void {
-  if (lookup === undefined) known.delete(name)
-  else known.set(name, lookup)
+  const known = table.get(namespace) ?? new Map<string, Lookup<Value>>()
+  if (lookup === undefined) known.delete(id)
+  else known.set(id, lookup)
+  if (known.size === 0) table.delete(namespace)
+  else table.set(namespace, known)
 }
 
 function unwrapLookup<Value>(lookup: Lookup<Value>): Value | undefined {

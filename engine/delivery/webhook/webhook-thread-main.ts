@@ -111,11 +111,11 @@ function lowerThreadPriority(): void {
 }
 
 function start(fields: StartFields): void {
-  const [run] = fields
+  const run = fields[0]
   lastRun = run
   running.set(
     run,
-    executor.start(fromStartFields(fields, deadlineOf(fields)), (report) => {
+    executor.start(fromStartFields(fields, deadlineOf(fields[1], fields[2])), (report) => {
       running.delete(run)
       reports.push(toReportFields(run, report))
       if (running.size === 0) emitReports(false)
@@ -124,11 +124,11 @@ function start(fields: StartFields): void {
   )
 }
 
-function deadlineOf([, number, run]: StartFields): LeaseDeadline | undefined {
+function deadlineOf(number: number, run: number): LeaseDeadline | undefined {
   if (number === 0) return undefined
   const session = deadlines.get(number)
   assert(session !== undefined, 'a session deadline is sent before its first use')
-  return { session, run }
+  return session.lease(run)
 }
 
 function emitSoon(): void {

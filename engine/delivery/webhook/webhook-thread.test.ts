@@ -240,6 +240,20 @@ test('attempts of one batch each get the secret of their own namespace', async (
   assert.deepEqual(tokens, ['Bearer b.c', 'Bearer b.d', 'Bearer default.c'])
 })
 
+test('attempts of one batch each get the signing secret that they name', async (t) => {
+  const server = await receiver(t)
+  const key = parseSigningKey(`whsec_${Buffer.alloc(32, 1).toString('base64')}`)
+  const thread = startThread(t, { secrets: { ...noSecrets, signingKeys: () => [key] } })
+  const webhooks = [
+    { unsigned: true },
+    { unsigned: false },
+    { unsigned: false, signingSecret: 's' },
+  ]
+  await Promise.all(webhooks.map((webhook) => report(thread, attemptOn(server.url, { webhook }))))
+  const isSigned = server.seen.map(({ headers }) => 'webhook-signature' in headers)
+  assert.deepEqual([isSigned.length, isSigned.filter(Boolean).length], [3, 2])
+})
+
 test('a report does not wait for an attempt that hangs', async (t) => {
   const [server, silent] = [await receiver(t), await httpServer(t, () => {})]
   const thread = startThread(t)
@@ -271,7 +285,7 @@ test("the message to the thread has the host's limit of connections (DELIVERY-3)
       connectionsMax,
       isRepeatable: connectionsMax === 5,
     })
-    const fields = toStartFields(attempt, { run: 1, trust: 0 })
+    const fields = toStartFields(attempt, 1, 0)
     assert.equal(fromStartFields(fields, undefined).connectionsMax, connectionsMax)
     assert.equal(fromStartFields(fields, undefined).isRepeatable, attempt.isRepeatable)
   }

@@ -27,7 +27,6 @@ import {
   pack,
   type ReportFields,
   fromReportFields,
-  type SecretUpdate,
   toStartFields,
   type ThreadOptions,
   type ToThread,
@@ -45,6 +44,21 @@ export interface WebhookThreadOptions extends WebhookLimits {
 
 type Done = (report: AttemptReport) => void
 
+/** An attempt that has been handed to the thread. */
+class SentAttempt implements RunningAttempt {
+  readonly #run: number
+  readonly #cutRun: (run: number, why: string) => void
+
+  constructor(run: number, cutRun: (run: number, why: string) => void) {
+    this.#run = run
+    this.#cutRun = cutRun
+  }
+
+  cut(why: string): void {
+    this.#cutRun(this.#run, why)
+  }
+}
+
 export class WebhookThread implements Executor<StoredWebhookAttempt> {
   readonly handshakes = new HandshakeBacklog(() => this.room / this.limits.concurrency)
   private readonly options: WebhookThreadOptions
@@ -61,7 +75,6 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   private orders: Order[] = []
   /** The last attempt that was added to the unsent orders. */
   private previous: StoredWebhookAttempt | undefined
-  private secrets: SecretUpdate[] = []
   private deadlines: [number, SharedArrayBuffer][] = []
   /**
    * The number by which the thread knows each session deadline. A node has one session per shard.
@@ -151,17 +164,14 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     }
     this.running.set(run, done)
     this.reserveHandshake(run, attempt)
-    if (!usesSameSecrets(attempt, this.previous))
-      this.secrets.push(...this.updates.collectUpdates(attempt))
+    if (!usesSameSecrets(attempt, this.previous)) this.updates.collect(attempt)
     this.previous = attempt
-    this.queueOrder(
-      toStartFields(attempt, { run, trust: this.registerDeadline(attempt.trust?.session) }),
-    )
-    return {
-      cut: (why) => {
-        if (this.running.has(run)) this.queueOrder([run, why])
-      },
-    }
+    this.queueOrder(toStartFields(attempt, run, this.registerDeadline(attempt.trust?.session)))
+    return new SentAttempt(run, this.cutRun)
+  }
+
+  private readonly cutRun = (run: number, why: string): void => {
+    if (this.running.has(run)) this.queueOrder([run, why])
   }
 
   private reserveHandshake(
@@ -188,7 +198,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
 
   connectAhead(webhooks: readonly ExpectedWebhook[]): void {
     if (this.state !== 'RUNS') return
-    for (const one of webhooks) this.secrets.push(...this.updates.collectUpdates(one))
+    for (const one of webhooks) this.updates.collect(one)
     this.hasConnectedAhead = true
     this.post({ expected: webhooks })
   }
@@ -196,7 +206,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   closeUnused(webhooks: readonly ExpectedWebhook[]): void {
     // A thread that has replaced a crashed one may know neither the connections nor their secrets.
     if (this.state !== 'RUNS' || !this.hasConnectedAhead) return
-    for (const one of webhooks) this.secrets.push(...this.updates.collectUpdates(one))
+    for (const one of webhooks) this.updates.collect(one)
     this.post({ abandoned: webhooks })
   }
 
@@ -230,11 +240,11 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
 
   private post(more: Pick<ToThread, 'limits' | 'expected' | 'abandoned' | 'stopWithinMs'>): void {
     const orders = pack(this.orders)
-    const { deadlines, secrets } = this
+    const { deadlines } = this
+    const secrets = this.updates.take()
     this.orders = []
     this.previous = undefined
     this.deadlines = []
-    this.secrets = []
     const wallZeroMs = this.clock.wallMs() - this.clock.monotonicMs()
     const wantsPoolReport = this.coldRuns.size > 0
     const message: ToThread = { orders, deadlines, secrets, wallZeroMs, wantsPoolReport, ...more }
@@ -245,7 +255,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.releaseColdRuns(lastRun)
     this.handshakes.applyReport(pool, this.clock.monotonicMs())
     for (const fields of unpack<ReportFields>(reports)) {
-      const [run] = fields
+      const run = fields[0]
       const done = this.running.get(run)
       assert(done !== undefined, 'an attempt is reported once (DELIVERY-1)')
       this.running.delete(run)
@@ -274,14 +284,12 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   }
 }
 
-/**
- * Returns whether two attempts have the same target and namespace, and therefore use the same
- * secrets.
- */
-function usesSameSecrets(
-  one: StoredWebhookAttempt,
-  other: StoredWebhookAttempt | undefined,
-): boolean {
-  const isSameTarget = one.webhook.encodedTarget === other?.webhook.encodedTarget
-  return isSameTarget && one.namespace === other.namespace
+/** The webhooks of a peak go to many hosts, but most are signed with their namespace's secret. */
+function usesSameSecrets(one: ExpectedWebhook, other: ExpectedWebhook | undefined): boolean {
+  return (
+    one.namespace === other?.namespace &&
+    one.webhook.unsigned === other.webhook.unsigned &&
+    one.webhook.signingSecret === other.webhook.signingSecret &&
+    one.webhook.credential === other.webhook.credential
+  )
 }
