@@ -36,6 +36,8 @@ function expireIfUnanswered(attempt: InFlightAttempt): void {
   if (attempt.awaitsAnswer) attempt.expire()
 }
 
+const emitReportOf = (attempt: InFlightAttempt): void => attempt.emitReport()
+
 export class InFlightAttempts<One extends InFlightAttempt> {
   max: number
   private readonly limit: string
@@ -45,7 +47,8 @@ export class InFlightAttempts<One extends InFlightAttempt> {
    * constant time.
    */
   private readonly running: One[] = []
-  private finished: One[] = []
+  /** The attempts whose callbacks have yet to run. Usually there is one, which needs no spare room. */
+  private finished: One[] | undefined
   private timer: NodeJS.Timeout | undefined
   private isStopped = false
   private drained: (() => void) | undefined
@@ -90,13 +93,17 @@ export class InFlightAttempts<One extends InFlightAttempt> {
     }
     // Defer the callback. This may run inside `start` (DELIVERY-1), or inside a client library that
     // swallows exceptions.
-    if (this.finished.push(one) === 1) queueMicrotask(this.emitReport)
+    if (this.finished !== undefined) this.finished.push(one)
+    else {
+      this.finished = [one]
+      queueMicrotask(this.emitReport)
+    }
   }
 
   private readonly emitReport = (): void => {
     const { finished } = this
-    this.finished = []
-    for (const one of finished) one.emitReport()
+    this.finished = undefined
+    finished?.forEach(emitReportOf)
     if (this.running.length === 0) this.drained?.()
   }
 

@@ -362,7 +362,9 @@ export class Connections {
   }
 
   private releaseAddresses(connection: Connection): void {
-    for (const address of this.earlyAddresses.get(connection) ?? []) {
+    const addresses = this.earlyAddresses.get(connection)
+    if (addresses === undefined) return
+    for (const address of addresses) {
       const count = this.earlyCounts.get(address) ?? 0
       if (count > 1) this.earlyCounts.set(address, count - 1)
       else this.earlyCounts.delete(address)

@@ -62,10 +62,13 @@ export function findPartialHead(error: Error): PartialHead | undefined {
   return partialHeads.get(error)
 }
 
+/** The symbol under which undici attaches its parser to a socket. */
+let parserKey: symbol | undefined
+
 /** Call this after the socket was handed to undici, which has then attached its parser. */
 export function makeParserLenient(socket: Socket): void {
-  const key = Object.getOwnPropertySymbols(socket).find((one) => one.description === 'parser')
-  const parser = key && (Reflect.get(socket, key) as Parser | null)
+  parserKey ??= Object.getOwnPropertySymbols(socket).find((one) => one.description === 'parser')
+  const parser = parserKey && (Reflect.get(socket, parserKey) as Parser | null)
   if (!parser?.llhttp?.llhttp_set_lenient_headers) return
   // This relaxes only the characters of a header's value. The rules on the length of a body stay
   // strict, so a response still cannot be mistaken for that of the next request.
