@@ -40,7 +40,7 @@ function scene(
     atEnd.push(() => {
       node.busy -= 1
       concurrent -= 1
-      ticket.end(report)
+      node.connections.end(ticket, report)
     })
   }
   /** Returns the sum of the nodes' limits, averaged over the second half of the time. */

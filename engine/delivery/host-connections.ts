@@ -33,15 +33,13 @@ export interface ConnectionUse {
   readonly latencyMs: number
 }
 
-/** An attempt in flight. */
+/** An attempt in flight. Give it to `end` exactly once. */
 export interface ConnectionTicket {
+  readonly name: string
+  readonly host: Host
   /** The host's own connection limit, or undefined if it has none. */
   readonly ownLimit: number | undefined
-  /**
-   * Must be called once when the attempt ends, with its report after the retry rules have been
-   * applied.
-   */
-  end(report: AttemptReport): void
+  readonly isSpare: boolean
 }
 
 interface Options {
@@ -99,12 +97,14 @@ export class HostConnections {
     if (isSpare) host.spareCount += 1
     host.inFlight += 1
     this.inFlight += 1
-    const end = (report: AttemptReport): void => {
-      if (isSpare) host.spareCount -= 1
-      if (ownLimit === undefined) host.defaultCount -= 1
-      this.recordEnd(name, host, report)
-    }
-    return { ownLimit, end }
+    return { name, host, ownLimit, isSpare }
+  }
+
+  /** Takes the attempt's report after the retry rules have been applied. */
+  end({ name, host, ownLimit, isSpare }: ConnectionTicket, report: AttemptReport): void {
+    if (isSpare) host.spareCount -= 1
+    if (ownLimit === undefined) host.defaultCount -= 1
+    this.recordEnd(name, host, report)
   }
 
   /** Counts the further attempts at a host that would not have to wait for a connection. */

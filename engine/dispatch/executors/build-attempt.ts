@@ -131,17 +131,36 @@ function buildWebhookStamp(
   // This task has replaced one whose answer a proxy may have lost. Like an update, that must not
   // have the work done again unless the client renews the key (CONTENT-1).
   if (task.extra?.revision?.hasLostAttempts === true) return undefined
-  return `${computeGeneration(token, context)}:${hash.toString(36)}`
+  return `${nameGeneration(token, context)}:${hash.toString(36)}`
 }
+
+interface Generation {
+  readonly clusterName: string | undefined
+  readonly createdMs: number | undefined
+  readonly restoredAtMs: number | undefined
+  readonly raiseCount: number
+  readonly name: string
+}
+
+/** Nearly every attempt has the generation of the one before it. */
+let lastGeneration: Generation | undefined
 
 /**
  * Names a history in which no task was lost. Only there does a new request mean new work. An
  * application that moves to another cluster creates its tasks again, and so it does after each
  * restore, even if that uses the same backup and name as the restore before.
  */
-function computeGeneration(token: number, { cluster, restoredAtMs }: AttemptContext): number {
+function nameGeneration(token: number, { cluster, restoredAtMs }: AttemptContext): string {
+  const clusterName = cluster?.clusterName
+  const createdMs = cluster?.createdMs
   const raiseCount = Math.floor(token / tokensPerGeneration)
-  return hash53(`${cluster?.clusterName} ${cluster?.createdMs} ${restoredAtMs} ${raiseCount}`)
+  const last = lastGeneration
+  const isSameCluster = last?.clusterName === clusterName && last?.createdMs === createdMs
+  if (isSameCluster && last?.raiseCount === raiseCount && last.restoredAtMs === restoredAtMs)
+    return last.name
+  const name = String(hash53(`${clusterName} ${createdMs} ${restoredAtMs} ${raiseCount}`))
+  lastGeneration = { clusterName, createdMs, restoredAtMs, raiseCount, name }
+  return name
 }
 
 /** Formats the outcomes of the tasks that a task waited for as an RFC 8941 dictionary. */

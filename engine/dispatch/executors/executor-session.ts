@@ -9,15 +9,9 @@ import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
 import type { DisabledTargets, TargetName } from '#engine/catalog/disabled-targets'
-import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
-import type { HostConnections } from '#engine/delivery/host-connections'
-import { hostOfTask } from '#engine/shard/task-host'
+import type { Attempt, AttemptReport, RunningAttempt } from '#engine/delivery/attempt'
 import { SessionDeadline } from '#engine/delivery/lease-deadline'
-import {
-  type AttemptRules,
-  evaluateRetryRules,
-  restoreSkippedWait,
-} from '#engine/delivery/retry-rules'
+import { evaluateRetryRules, restoreSkippedWait } from '#engine/delivery/retry-rules'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
@@ -31,6 +25,7 @@ import {
   type ShardMeta,
   type TaskRecord,
 } from '#machine'
+import { AttemptRun, type Done, type RunOptions, type Sending } from './attempt-run.ts'
 import { buildAttempt, type ClusterIdentity } from './build-attempt.ts'
 import { defaultRules, buildAttemptRules, snoozeIfUnsent } from './retry-policy.ts'
 
@@ -46,15 +41,6 @@ const resultBytes = 64
 /** An executor may have no replica of the shard, so it learns these with each grant. */
 interface ShardFacts extends Pick<ShardMeta, 'clockMs' | 'stampedFrom'> {
   readonly restoredAtMs?: number | undefined
-}
-
-interface Running {
-  /** The fencing token; all tasks of one grant share it. */
-  readonly token: number
-  readonly run: RunningAttempt
-  /** True once the attempt has lost its lease. Its result is then reported only if it succeeds. */
-  isRevoked: boolean
-  isAwaited: boolean
 }
 
 interface PendingResult extends AttemptResult {
@@ -76,41 +62,24 @@ export interface SessionReport {
 /** Checks and records disabled webhook targets, to which nothing is sent any more. */
 export type TargetGuard = Pick<DisabledTargets, 'refusalOf' | 'disable'>
 
-type Done = (report: AttemptReport) => void
-
-/** An attempt for which this node has the lease. */
-export interface Sending {
-  readonly group: RaftGroupId
-  readonly task: TaskRecord
-  readonly attempt: Attempt
-  /** If a peer has offered the attempt to this node, the nodes that have tried it in vain. */
-  readonly failedNodes: readonly number[] | undefined
-  /** Sends it from this node. */
-  readonly send: (done: Done) => RunningAttempt
-}
-
 /** Decides which node sends an attempt (node/executor/egress-failover.ts). */
 export interface Egress {
   start(sending: Sending, done: Done): RunningAttempt
 }
 
-interface ExecutorSessionOptions {
+interface ExecutorSessionOptions extends RunOptions {
   /** If this is absent, every attempt is sent from this node. */
   readonly egress?: Egress
-  readonly group: RaftGroupId
   readonly sessionId: number
   readonly nodeId: number
   readonly ttlMs: number
   readonly clock: Clock
-  readonly executor: Pick<Executor, 'start'>
   /** Returns a uniform random number in [0, 65536), which is used as the jitter of a retry. */
   readonly random: () => number
   readonly onResult: () => void
   readonly onStart?: (task: TaskRecord) => void
   /** The disabled targets. If this is absent, every target is enabled. */
   readonly targets?: TargetGuard
-  /** The connection limits per host. If this is absent, the executor's default applies. */
-  readonly connections?: HostConnections
   readonly tracer?: TaskTracer | undefined
   readonly cluster?: () => ClusterIdentity | undefined
 }
@@ -121,7 +90,7 @@ export class ExecutorSession {
   readonly ttlMs: number
   private readonly options: ExecutorSessionOptions
   /** The running attempts, keyed by task number. */
-  private readonly running = new SlotMap<number, Running>()
+  private readonly running = new SlotMap<number, AttemptRun>()
   private results: PendingResult[] = []
   /** The results of each report that is in flight. */
   private readonly reporting = new Set<readonly PendingResult[]>()
@@ -199,8 +168,8 @@ export class ExecutorSession {
     // Ignore a grant that arrives late, when the task already runs under this or a newer lease.
     if ((this.running.get(number)?.token ?? 0) >= lease.token) return
     const prepared = this.prepare(task, shard)
-    if ('outcome' in prepared) this.finish(number, lease.token, prepared)
-    else this.run(task, lease.token, prepared, failedNodes)
+    if (prepared instanceof AttemptRun) this.begin(prepared, failedNodes)
+    else this.finish(number, lease.token, prepared)
   }
 
   /** Notes that other tasks wait for the result of this running attempt. */
@@ -210,7 +179,7 @@ export class ExecutorSession {
   }
 
   /** Builds the task's attempt, or returns a report that says why it must not be sent. */
-  private prepare(task: TaskRecord, shard: ShardFacts): PreparedAttempt | AttemptReport {
+  private prepare(task: TaskRecord, shard: ShardFacts): AttemptRun | AttemptReport {
     const { clock } = this.options
     // The task may no longer be due: this node can stall after the grant, while another leader
     // accepts an update that postpones the task.
@@ -243,7 +212,7 @@ export class ExecutorSession {
    * Builds the attempt, or returns an error message. It never throws, because an unreadable
    * definition must fail only its own task and not the node.
    */
-  private tryBuildAttempt(task: TaskRecord, shard: ShardFacts): PreparedAttempt | string {
+  private tryBuildAttempt(task: TaskRecord, shard: ShardFacts): AttemptRun | string {
     try {
       const { spec } = task.definition
       const parts = splitSpec(spec)
@@ -254,60 +223,40 @@ export class ExecutorSession {
       const cluster = this.options.cluster?.()
       const context = { shard: this.group, rules, trust, trace, stampedFrom, restoredAtMs, cluster }
       const attempt = buildAttempt(task, parts, context)
-      return typeof attempt === 'string' ? attempt : { attempt, rules }
+      return typeof attempt === 'string'
+        ? attempt
+        : new AttemptRun(this.options, task, attempt, rules)
     } catch (error) {
       return `its definition can not be read: ${String(error)}`
     }
   }
 
-  private run(
-    task: TaskRecord,
-    token: number,
-    { attempt, rules }: PreparedAttempt,
-    failedNodes: Sending['failedNodes'],
-  ): void {
-    const { number, key } = task
-    this.running.get(number)?.run.cut('it was granted again')
-    let ticket: ReturnType<HostConnections['begin']> | undefined
-    const send = (onReport: Done): RunningAttempt => {
-      ticket = attempt.webhook && this.options.connections?.begin(hostOfTask(task))
-      const connectionsMax = ticket?.ownLimit
-      const limited = connectionsMax === undefined ? attempt : { ...attempt, connectionsMax }
-      return this.options.executor.start(limited, (report) => {
-        // If a peer takes over the failed attempt, this report never reaches `done`.
-        this.recordLeaders(task, attempt, report)
-        onReport(report)
-      })
-    }
-    const done: Done = (report) => {
-      const isRetryLast = attempt.attempt + 1 === attempt.maxAttempts
-      const judged = evaluateRetryRules(rules, report, { isRetryLast })
-      ticket?.end(judged)
-      this.recordLeaders(task, attempt, report)
-      // The lease may have been lost meanwhile and the task granted again. Keep that newer attempt.
-      if (this.running.get(number) === running) this.running.delete(number)
-      if (running.isRevoked && judged.outcome !== 'SUCCEEDED') {
-        this.options.onResult()
-        return
-      }
-      this.hasAwaitedResult ||= running.isAwaited
-      if (judged.outcome === 'SUCCEEDED') this.onSuccess?.(key, token)
-      if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
-      const result = restoreSkippedWait(task, judged, { rules, drawJitter: this.options.random })
-      this.finish(number, token, snoozeIfUnsent(task, result), key)
-    }
-    const { group, egress } = this.options
-    const run = egress?.start({ group, task, attempt, failedNodes, send }, done) ?? send(done)
-    // The callback above can use `running`, because `start` never calls it synchronously.
-    const running: Running = { token, run, isRevoked: false, isAwaited: false }
-    this.running.set(number, running)
+  private begin(run: AttemptRun, failedNodes: Sending['failedNodes']): void {
+    const { task } = run
+    this.running.get(task.number)?.cut('it was granted again')
+    run.failedNodes = failedNodes
+    const done: Done = (report) => this.end(run, report)
+    run.running = this.options.egress?.start(run, done) ?? run.send(done)
+    this.running.set(task.number, run)
     this.options.onStart?.(task)
   }
 
-  /** Without a Kafka topic's leaders, one failing partition would hold back the whole topic. */
-  private recordLeaders(task: TaskRecord, { message }: Attempt, { leaders }: AttemptReport): void {
-    if (leaders !== undefined && message?.destination.type === 'KAFKA')
-      this.options.connections?.recordLeaders(hostOfTask(task), message.destination.topic, leaders)
+  private end(run: AttemptRun, report: AttemptReport): void {
+    const { task, attempt, rules, token } = run
+    const isRetryLast = attempt.attempt + 1 === attempt.maxAttempts
+    const judged = evaluateRetryRules(rules, report, { isRetryLast })
+    run.end(judged)
+    // The lease may have been lost meanwhile and the task granted again. Keep that newer attempt.
+    if (this.running.get(task.number) === run) this.running.delete(task.number)
+    if (run.isRevoked && judged.outcome !== 'SUCCEEDED') {
+      this.options.onResult()
+      return
+    }
+    this.hasAwaitedResult ||= run.isAwaited
+    if (judged.outcome === 'SUCCEEDED') this.onSuccess?.(task.key, token)
+    if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
+    const result = restoreSkippedWait(task, judged, { rules, drawJitter: this.options.random })
+    this.finish(task.number, token, snoozeIfUnsent(task, result), task.key)
   }
 
   private disable(attempt: Attempt, reason: string): void {
@@ -321,13 +270,13 @@ export class ExecutorSession {
     const running = this.running.get(task)
     if (running?.token !== token) return
     running.isRevoked = true
-    running.run.cut('the task was cancelled')
+    running.cut('the task was cancelled')
   }
 
   /** Aborts a schedule's run that a later occurrence replaces, and reports that as its result. */
   abortReplaced(task: number, token: number): void {
     const running = this.running.get(task)
-    if (running?.token === token) running.run.cut('a later occurrence takes its place')
+    if (running?.token === token) running.cut('a later occurrence takes its place')
   }
 
   /** Releases a lease that has no attempt, because the answer to its grant was lost. */
@@ -412,11 +361,6 @@ export class ExecutorSession {
 
 function markSuccessAsLate(result: PendingResult): PendingResult {
   return result.outcome === 'SUCCEEDED' ? { ...result, key: result.taskKey } : result
-}
-
-interface PreparedAttempt {
-  readonly attempt: Attempt
-  readonly rules: AttemptRules
 }
 
 function buildFailureFields(

@@ -21,7 +21,8 @@ import type { AttemptReport, RunningAttempt } from '#engine/delivery/attempt'
 import { isStaleConnection } from '#engine/delivery/failures'
 import type { HostConnections } from '#engine/delivery/host-connections'
 import { setBounded } from '#engine/kernel/caches'
-import { buildNotSentReport, type Sending } from '#engine/dispatch/executors/executor-session'
+import type { Sending } from '#engine/dispatch/executors/attempt-run'
+import { buildNotSentReport } from '#engine/dispatch/executors/executor-session'
 import type { LimitView } from '#engine/dispatch/scopes/limit-view'
 import type { OfferedLease } from '#engine/dispatch/executors/steal-calls'
 import { wouldEndIfReleased } from '#engine/dispatch/executors/work-stealing'
@@ -58,11 +59,23 @@ interface Move {
 }
 
 /** The state of an attempt while this node has its lease. */
-interface Trip {
+class Trip implements RunningAttempt {
   readonly sending: Sending
   readonly beganMs: number
+  readonly done: (report: AttemptReport) => void
   running: RunningAttempt | undefined
-  isCut: boolean
+  isCut = false
+
+  constructor(sending: Sending, beganMs: number, done: Trip['done']) {
+    this.sending = sending
+    this.beganMs = beganMs
+    this.done = done
+  }
+
+  cut(why: string): void {
+    this.isCut = true
+    this.running?.cut(why)
+  }
 }
 
 interface Options {
@@ -104,37 +117,11 @@ export class EgressFailover {
 
   /** Runs an attempt here or gives it to a peer. In that case its report is NOT_SENT. */
   start(sending: Sending, done: (report: AttemptReport) => void): RunningAttempt {
-    const { clock, onFatal } = this.#options
-    const trip: Trip = { sending, beganMs: clock.monotonicMs(), running: undefined, isCut: false }
+    const trip = new Trip(sending, this.#options.clock.monotonicMs(), done)
     const firstMove = this.#planFirstMove(sending)
-    const tryHere = (): void => {
-      const known = this.#find(sending)
-      const helper = known?.helper
-      known?.recordTry(clock.monotonicMs())
-      trip.running = sending.send((report) => {
-        trip.running = undefined
-        if (!trip.isCut) this.#record(sending, report, helper)
-        // An attempt that came back with a new token runs here only if the peers have refused it.
-        const isLastTry = trip.isCut || firstMove?.reason === 'FAILED' || !mayMove(sending, report)
-        const move = isLastTry ? undefined : this.#planFailover(sending)
-        if (move === undefined) return done(report)
-        this.#offerWithinRate(trip, move)
-          .then((moved) => done(moved ?? report))
-          .catch(onFatal)
-      })
-    }
-    if (firstMove === undefined) tryHere()
-    else {
-      this.#offerBeforeTry(trip, firstMove)
-        .then((moved) => (moved ? done(moved) : tryHere()))
-        .catch(onFatal)
-    }
-    return {
-      cut(why) {
-        trip.isCut = true
-        trip.running?.cut(why)
-      },
-    }
+    if (firstMove === undefined) this.#tryHere(trip, undefined)
+    else this.#moveOrTryHere(trip, firstMove).catch(this.#options.onFatal)
+    return trip
   }
 
   /** Waits for the relayed attempts, which this node's executor does not know. */
@@ -173,6 +160,32 @@ export class EgressFailover {
     this.reachability.prune()
     this.#lateMoves.prune()
     if (this.reachability.isEmpty) this.#givenAway.clear()
+  }
+
+  #tryHere(trip: Trip, refused: Move | undefined): void {
+    const known = this.#find(trip.sending)
+    const helper = known?.helper
+    known?.recordTry(this.#options.clock.monotonicMs())
+    trip.running = trip.sending.send((report) => {
+      const { sending } = trip
+      trip.running = undefined
+      if (!trip.isCut) this.#record(sending, report, helper)
+      // An attempt that came back with a new token runs here only if the peers have refused it.
+      const isLastTry = trip.isCut || refused?.reason === 'FAILED' || !mayMove(sending, report)
+      const move = isLastTry ? undefined : this.#planFailover(sending)
+      if (move === undefined) trip.done(report)
+      else this.#moveOrFail(trip, move, report).catch(this.#options.onFatal)
+    })
+  }
+
+  async #moveOrTryHere(trip: Trip, move: Move): Promise<void> {
+    const moved = await this.#offerBeforeTry(trip, move)
+    if (moved === undefined) this.#tryHere(trip, move)
+    else trip.done(moved)
+  }
+
+  async #moveOrFail(trip: Trip, move: Move, failure: AttemptReport): Promise<void> {
+    trip.done((await this.#offerWithinRate(trip, move)) ?? failure)
   }
 
   /** Decides whether peers should get the attempt before this node has tried it. */
