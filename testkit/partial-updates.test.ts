@@ -256,13 +256,12 @@ test('UPDATE-2: over REST, false, 0 and [] inside a policy or spec are changes',
   await callRest('POST', queues, { queue: { queueId: 'zeros', ...stored } })
   const queue = {
     deadLetterPolicy: { disabled: false, maxCount: 500 },
-    rate_limit: { max_burst_size: 0, maxConcurrentDispatches: 5 },
+    rate_limit: { max_dispatches_per_second: 0, maxBurstSize: 0, maxConcurrentDispatches: 5 },
     jitter: {},
   }
   const changed = (await callRest('PATCH', `${queues}/zeros`, { queue }))['queue'] as Json
   assert.deepEqual(changed['deadLetterPolicy'], { maxCount: '500' })
-  const { maxDispatchesPerSecond } = rateLimit
-  assert.deepEqual(changed['rateLimit'], { maxDispatchesPerSecond, maxConcurrentDispatches: 5 })
+  assert.deepEqual(changed['rateLimit'], { maxConcurrentDispatches: 5 })
   assert.equal((changed['jitter'] as Json | undefined)?.['max'], undefined)
 
   const { update } = await createSchedule({ cron, timeZone, excludeTimes: times })

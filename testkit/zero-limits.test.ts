@@ -17,7 +17,6 @@ const throughJson = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T
 
 test('Node refuses a zero wherever it would mean more than none', async () => {
   const { limit } = await queues.create({ queueId: 'limited', limit: { concurrency: 2 } })
-  const { quotas } = await namespaces.get('default')
   const period = { from: new Date('2026-01-01'), until: new Date('2026-02-01') }
   const calls = [
     client.createTask({ ...task, retry: { maxAttempts: 0 } }),
@@ -26,10 +25,6 @@ test('Node refuses a zero wherever it would mean more than none', async () => {
     queues.update('limited', { limit: { ...limit, concurrency: 0 } }),
     queues.update('limited', { limit: { ...limit, perSecond: 5, concurrency: 0 } }),
     queues.update('limited', { limit: { perSecond: 0, burst: 10, concurrency: 5 } }),
-    queues.update('limited', {
-      retry: { maxAttempts: 0, backoffMultiplier: 2, ignoreRetryAfter: false, rules: [] },
-    }),
-    namespaces.update('default', { quotas: { ...quotas, maxConcurrentDispatches: 0 } }),
     queues.limitKey('limited', 'a', { concurrency: 0 }),
     queues.purge('limited', { maxAffected: 0 }),
     queues.redriveAll({}, { perSecond: 0 }),
@@ -45,12 +40,12 @@ test('Node refuses a zero wherever it would mean more than none', async () => {
   assert.throws(() => application({ name: 'a', jobs: [], queues: stopped }), /must not be 0/)
 })
 
-test('a limit that was read restores itself, and Infinity removes one', async () => {
+test('a limit that was read restores itself, also through JSON, and Infinity removes one', async () => {
   const { limit = {} } = await queues.create({ queueId: 'saved', limit: { concurrency: 2 } })
   assert.ok(limit.perSecond === 0)
   assert.deepEqual(throughJson(limit), { perSecond: 0, burst: 0, concurrency: 2 })
   const { perSecond } = limit
-  for (const saved of [limit, structuredClone(limit), { perSecond }, { perSecond: Infinity }]) {
+  for (const saved of [limit, throughJson(limit), { perSecond }, { perSecond: Infinity }]) {
     await queues.update('saved', { limit: { perSecond: 1 } })
     assert.deepEqual((await queues.update('saved', { limit: saved })).limit, limit)
   }
@@ -60,7 +55,7 @@ test('policies, quotas and resources that were read can be written back', async 
   const { retry } = await queues.create({ queueId: 'read', retry: { minBackoffMs: 1_000 } })
   assert.ok(retry?.maxAttempts === 0)
   await queues.update('read', {
-    retry: { ...(retry as RetryInput), minBackoffMs: 2_000 },
+    retry: { ...(throughJson(retry) as RetryInput), minBackoffMs: 2_000 },
   })
 
   const { scheduleId, maxRuns, maxConcurrentRuns, catchup } = await schedules.create(daily)
@@ -85,7 +80,7 @@ async function callRest(method: string, path: string, body: object): Promise<str
   return ((await response.json()) as { error?: { message: string } }).error?.message ?? 'accepted'
 }
 
-test('REST refuses a zero, also beside all other fields', async () => {
+test('REST refuses a zero, unless a generated client has spelled out every field', async () => {
   const target = { worker: { handler: 'a' } }
   const none = { task: { target, retry_policy: { max_attempts: '0' } } }
   assert.match(await callRest('POST', 'tasks', none), /^task.retry_policy.max_attempts: must not/)
@@ -97,6 +92,7 @@ test('REST refuses a zero, also beside all other fields', async () => {
   const setLimit = (rateLimit: object): Promise<string> =>
     callRest('PATCH', 'queues/default', { queue: { rateLimit } })
   assert.match(await setLimit({ maxDispatchesPerSecond: 0 }), /must not be 0: to stop tasks/)
-  const whole = { maxDispatchesPerSecond: 0, maxBurstSize: 10, maxConcurrentDispatches: 500 }
-  assert.match(await setLimit(whole), /must not be 0: to stop tasks/)
+  const generated = { maxDispatchesPerSecond: 0, maxBurstSize: 0, maxConcurrentDispatches: 500 }
+  assert.equal(await setLimit(generated), 'accepted')
+  assert.match(await setLimit({ ...generated, maxBurstSize: 10 }), /must not be 0: to stop tasks/)
 })

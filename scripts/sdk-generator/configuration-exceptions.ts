@@ -2,9 +2,6 @@
 
 import type { Rule, View } from './view.ts'
 
-/** A quota whose 0 is refused, unless it comes from a result (sdk/base/zero-limits.ts). */
-const quota = { input: { code: 'wireLimit(VALUE)' }, output: { code: 'limitOf(VALUE)' } } as const
-
 const required: Rule = { required: true }
 const always: Rule = { always: true }
 const returned: Rule = { returned: true }
@@ -32,16 +29,7 @@ export const configurationViews: Readonly<Record<string, View>> = {
     isArgument: true,
     fields: { namespace: required, quotas: always },
   },
-  NamespaceQuotas: {
-    input: 'Quotas',
-    hasNames: true,
-    hasPaths: true,
-    fields: {
-      maxWritesPerSecond: quota,
-      maxDispatchesPerSecond: quota,
-      maxConcurrentDispatches: quota,
-    },
-  },
+  NamespaceQuotas: { input: 'Quotas', hasNames: true, hasPaths: true },
   NamespaceUsage: { output: 'NamespaceUsage' },
   Calendar: {
     hasNames: true,

@@ -121,7 +121,6 @@ const tasks: Readonly<Record<string, View>> = {
             If unset, it is inherited, and by default only \`max_age\` limits the attempts. -1 means
             no limit, and requires \`max_age\`. 0 is refused, except in a policy that was read.`,
         },
-        output: { code: 'limitOf(VALUE)' },
       },
       rules: {
         input: { code: 'VALUE?.map((rule) => retryRuleToWire(rule, `${at}.rules`)) ?? []' },

@@ -27,8 +27,7 @@ const orUnlimited =
   }
 
 const pauseAdvice = 'to stop tasks, pause the queue or the key; for no limit, give Infinity'
-const attemptsAdvice =
-  'give 1 for no retries, or -1 with a maximum age for no limit, or leave it out'
+const attemptsAdvice = 'give 1 for no retries, or -1 with a maximum age for no limit'
 const quotaAdvice = "to stop tasks, pause their queues; quotas: {} restores the operator's defaults"
 
 export const rateLimit: Check = orUnlimited(number)
@@ -47,24 +46,54 @@ export const limitOf = (wire: number | string): number => Number(wire) || unsetL
 export const wireLimit = (limit: number | undefined): number =>
   limit === Infinity ? 0 : limit || 0
 
-/** Refuses a caller's 0 in these fields of an object. The `unsetLimit` of a result passes. */
-const refuseWrittenZeros =
-  (limits: readonly string[], advice: string) =>
-  (check: Check): Check => {
-    const checkLimits: Check = (value, field) => {
-      check(value, field)
-      const given = (value ?? {}) as Readonly<Record<string, unknown>>
-      const zero = limits.find((name) => Object.is(given[name], 0))
-      if (zero !== undefined) throw invalidArgument(`${field}.${zero}`, `must not be 0: ${advice}`)
-    }
-    return Object.assign(checkLimits, { fields: check.fields })
+/**
+ * Refuses a rate or a concurrency of 0. JSON turns `unsetLimit` into a plain 0, so a limit that has
+ * all three fields and no `unsetLimit` is taken for a saved copy of a result. A burst has no effect
+ * without a rate, so a rate of 0 beside one was meant as a rate.
+ */
+export function withLimits(check: Check): Check {
+  const checkLimit: Check = (value, field) => {
+    check(value, field)
+    const limit = value as Readonly<Record<string, unknown>>
+    const parts = [limit['perSecond'], limit['burst'], limit['concurrency']]
+    const isCopy = parts.every((part) => part !== undefined && !isUnset(part))
+    if (isCopy && (limit['perSecond'] !== 0 || limit['burst'] === 0)) return
+    const zero = ['perSecond', 'concurrency'].find((name) => Object.is(limit[name], 0))
+    if (zero !== undefined)
+      throw invalidArgument(`${field}.${zero}`, `must not be 0: ${pauseAdvice}`)
   }
+  return Object.assign(checkLimit, { fields: check.fields })
+}
 
-type Decorator = (check: Check) => Check
+/**
+ * Refuses a zero in the `limits` of a policy whose unset fields are inherited. No other number
+ * stands for "inherited", so results have those zeros, and must be accepted when they are written
+ * back. A result is recognized by having all the `alwaysRead` fields, which nobody writes by hand.
+ */
+function refuseWrittenZeros(
+  check: Check,
+  limits: readonly string[],
+  alwaysRead: readonly string[],
+  advice: string,
+): Check {
+  const checkPolicy: Check = (value, field) => {
+    check(value, field)
+    const policy = (value ?? {}) as Readonly<Record<string, unknown>>
+    for (const name of limits) {
+      if (policy[name] !== 0 || alwaysRead.every((one) => policy[one] !== undefined)) continue
+      throw invalidArgument(`${field}.${name}`, `must not be 0: ${advice}`)
+    }
+  }
+  return Object.assign(checkPolicy, { fields: check.fields })
+}
 
-export const withLimits: Decorator = refuseWrittenZeros(['perSecond', 'concurrency'], pauseAdvice)
-export const withAttempts: Decorator = refuseWrittenZeros(['maxAttempts'], attemptsAdvice)
-export const withQuotas: Decorator = refuseWrittenZeros(
-  ['maxWritesPerSecond', 'maxDispatchesPerSecond', 'maxConcurrentDispatches'],
-  quotaAdvice,
-)
+const retryFields = ['backoffMultiplier', 'ignoreRetryAfter', 'rules']
+
+export const withAttempts = (check: Check): Check =>
+  refuseWrittenZeros(check, ['maxAttempts'], retryFields, attemptsAdvice)
+
+const dispatchQuotas = ['maxWritesPerSecond', 'maxDispatchesPerSecond', 'maxConcurrentDispatches']
+const quotaFields = [...dispatchQuotas, 'maxLiveTasks', 'maxSchedules', 'maxQueues']
+
+export const withQuotas = (check: Check): Check =>
+  refuseWrittenZeros(check, dispatchQuotas, quotaFields, quotaAdvice)

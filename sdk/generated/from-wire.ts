@@ -206,7 +206,7 @@ export function retryRuleOf(wire: MessageOutputs['RetryRule']): RetryRule {
 
 export function retryPolicyOf(wire: MessageOutputs['RetryPolicy']): RetryPolicyOfTask {
   return {
-    maxAttempts: limitOf(wire.maxAttempts),
+    maxAttempts: wire.maxAttempts,
     maxAgeMs: msOf(wire.maxAge),
     minBackoffMs: msOf(wire.minBackoff),
     maxBackoffMs: msOf(wire.maxBackoff),
@@ -846,9 +846,9 @@ export function namespaceQuotasOf(wire: MessageOutputs['NamespaceQuotas']): Name
     maxLiveTasks: Number(wire.maxLiveTasks),
     maxSchedules: Number(wire.maxSchedules),
     maxQueues: wire.maxQueues,
-    maxWritesPerSecond: limitOf(wire.maxWritesPerSecond),
-    maxDispatchesPerSecond: limitOf(wire.maxDispatchesPerSecond),
-    maxConcurrentDispatches: limitOf(wire.maxConcurrentDispatches),
+    maxWritesPerSecond: wire.maxWritesPerSecond,
+    maxDispatchesPerSecond: wire.maxDispatchesPerSecond,
+    maxConcurrentDispatches: wire.maxConcurrentDispatches,
     maxPayloadBytes: Number(wire.maxPayloadBytes),
   }
 }

@@ -703,9 +703,9 @@ export function namespaceQuotasToWire(input: Quotas): MessageInputs['NamespaceQu
     maxLiveTasks: input.maxLiveTasks ?? 0,
     maxSchedules: input.maxSchedules ?? 0,
     maxQueues: input.maxQueues ?? 0,
-    maxWritesPerSecond: wireLimit(input.maxWritesPerSecond),
-    maxDispatchesPerSecond: wireLimit(input.maxDispatchesPerSecond),
-    maxConcurrentDispatches: wireLimit(input.maxConcurrentDispatches),
+    maxWritesPerSecond: input.maxWritesPerSecond ?? 0,
+    maxDispatchesPerSecond: input.maxDispatchesPerSecond ?? 0,
+    maxConcurrentDispatches: input.maxConcurrentDispatches ?? 0,
     maxPayloadBytes: input.maxPayloadBytes ?? 0,
   }
 }

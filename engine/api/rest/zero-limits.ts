@@ -7,8 +7,15 @@ import { internalRoot, type JsonProblem, JsonProblems, type JsonValue, snakeCase
 
 type Members = Readonly<Record<string, JsonValue>>
 
-/** A message's limits, each with what to write instead of 0. */
-type Limits = Readonly<Record<string, string>>
+interface Limits {
+  /** The message's limits, each with what to write instead of 0. */
+  readonly advice: Readonly<Record<string, string>>
+  /**
+   * A generated client cannot leave out the fields that its caller has not set. An object that also
+   * has all of these is taken to come from one, and its zeros mean "not set".
+   */
+  readonly others: readonly string[]
+}
 
 const noLimit = 'for no limit, leave it out, and in an update name it in updateMask'
 const pause = `to stop tasks, pause their queue; ${noLimit}`
@@ -19,16 +26,28 @@ const bulk = {
 }
 
 const limitsByMessage: Readonly<Record<string, Limits>> = {
-  RetryPolicy: { maxAttempts: 'give 1 for no retries, or -1 with maxAge for no limit' },
-  RateLimit: dispatches,
-  NamespaceQuotas: { ...dispatches, maxWritesPerSecond: `give more; ${noLimit}` },
-  Schedule: {
-    maxRuns: `to stop the runs, pause the schedule; ${noLimit}`,
-    maxConcurrentRuns: 'give 1 or more, or pause the schedule',
+  RetryPolicy: {
+    advice: { maxAttempts: 'give 1 for no retries, or -1 with maxAge for no limit' },
+    others: ['backoffMultiplier', 'ignoreRetryAfter'],
   },
-  CatchupPolicy: { maxCatchupRuns: 'to run none, give the mode SKIP' },
-  BulkOptions: bulk,
-  BackfillScheduleRequest: bulk,
+  RateLimit: { advice: dispatches, others: ['maxBurstSize'] },
+  NamespaceQuotas: {
+    advice: { ...dispatches, maxWritesPerSecond: `give more; ${noLimit}` },
+    others: ['maxLiveTasks', 'maxSchedules', 'maxQueues'],
+  },
+  Schedule: {
+    advice: {
+      maxRuns: `to stop the runs, pause the schedule; ${noLimit}`,
+      maxConcurrentRuns: 'give 1 or more, or pause the schedule',
+    },
+    others: ['bufferLimit'],
+  },
+  CatchupPolicy: {
+    advice: { maxCatchupRuns: 'to run none, give the mode SKIP' },
+    others: ['mode', 'window', 'misfireGrace'],
+  },
+  BulkOptions: { advice: bulk, others: ['dryRun'] },
+  BackfillScheduleRequest: { advice: bulk, others: ['dryRun', 'newestFirst'] },
 }
 
 /** Throws {@link JsonProblems} if a request, which has been parsed already, has a limit of 0. */
@@ -62,11 +81,15 @@ function findZero(type: protobuf.Type, json: JsonValue, prefix: string): JsonPro
 function findOwnZero(type: protobuf.Type, json: Members, prefix: string): JsonProblem | undefined {
   const limits = limitsByMessage[type.name]
   if (limits === undefined) return undefined
-  const names = Object.keys(limits)
+  const names = Object.keys(limits.advice)
   const zero = names.find((name) => Number(readMember(json, name) ?? Number.NaN) === 0)
   if (zero === undefined) return undefined
+  const all = [...names, ...limits.others]
+  // A burst has no effect without a rate, so a rate of 0 beside one was meant as a rate.
+  const isMeant = zero === 'maxDispatchesPerSecond' && Number(readMember(json, 'maxBurstSize')) > 0
+  if (!isMeant && all.every((name) => name in json || snakeCase(name) in json)) return undefined
   const field = prefix + (zero in json ? zero : snakeCase(zero))
-  return { field, description: `must not be 0: ${limits[zero]}` }
+  return { field, description: `must not be 0: ${limits.advice[zero]}` }
 }
 
 const readMember = (json: Members, name: string): JsonValue | undefined =>
@@ -76,7 +99,7 @@ const hasMask = (request: Members): boolean => Boolean(readMember(request, 'upda
 
 /** Without a mask, the zeros of a schedule's own fields change nothing (UPDATE-2). */
 function withoutOwnLimits(type: protobuf.Type, json: JsonValue): JsonValue {
-  const limits = limitsByMessage[type.name] ?? {}
+  const advice = limitsByMessage[type.name]?.advice ?? {}
   const members = Object.entries(json as Members)
-  return Object.fromEntries(members.filter(([key]) => !(protobuf.util.camelCase(key) in limits)))
+  return Object.fromEntries(members.filter(([key]) => !(protobuf.util.camelCase(key) in advice)))
 }
