@@ -49,7 +49,7 @@ describe('the benchmarks', { concurrency: true }, () => {
   })
 
   test('the counting benchmarks see what both threads and the log do', async (t) => {
-    const { nodeArguments } = countScenarios[0] ?? {}
+    const { nodeArguments = [] } = countScenarios[0] ?? {}
     const lab = await Lab.open({ nodes: 1, directory: tmpdir(), smoke: true, nodeArguments })
     keepLogsOnFailure(t, lab.cluster.processes)
     t.after(() => lab.close())
