@@ -180,7 +180,7 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
       if (this.replica.appliedTerm === term && this.replica.appliedIndex > lastIndex) return
     }
     await this.gate.prepareRead(request, timeoutMs)
-    // The wait may have ended on a stale state, for example one in which the task did not exist yet.
+    // The wait may have ended on a stale state, such as one in which the task did not exist yet.
     await this.waits.waitUntil(wait, untilMs)
   }
 

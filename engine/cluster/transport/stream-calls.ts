@@ -9,7 +9,7 @@ import { peerService, type WireCallAnswer } from './wire.ts'
 
 /** A larger request uses gRPC instead, so that it does not delay Raft messages. */
 export const streamCallBytesMax: number = 64 << 10
-/** The large answers to reads that may be in transit at once. Every other answer waits behind them. */
+/** The large answers to reads that may be in transit at once. Other answers wait behind them. */
 export const streamAnswerBytesMax: number = 1 << 20
 const sequenceBytes = 6
 
