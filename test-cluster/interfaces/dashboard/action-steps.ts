@@ -18,6 +18,7 @@ export const actionSteps = {
   'a run in a paused queue waits, and a deletion names what it drops': runAndDelete,
   'a double click forces nothing': doubleClick,
   'holding Enter confirms no warning': heldEnter,
+  'a large purge includes the buffered runs of a schedule that was just changed': largePurge,
 }
 
 /** Lets the changes to paths with this end reach the node, and withholds their responses. */
@@ -219,4 +220,22 @@ async function heldEnter({ page, namespace, receiver }: SharedDashboard): Promis
   // A second submission would have cleared the warning.
   assert.equal(await form.getByText('Press the button again').count(), 1)
   await submit(page, 'Schedule held created.')
+}
+
+async function largePurge({ page, client, namespace }: SharedDashboard): Promise<void> {
+  await client.queues.create({ queueId: 'backlog' })
+  const task = { queue: 'backlog', worker: {} }
+  const named = { namespace, scheduleId: 'behind' }
+  await client.createSchedule({ scheduleId: 'behind', cron: '0 0 1 1 *', task })
+  for (let i = 0; i < 3; i += 1)
+    await client.call('TriggerSchedule', { ...named, overlapPolicy: 'OVERLAP_POLICY_BUFFER_ALL' })
+  await client.batchCreateTasks(Array.from({ length: 1_000 }, () => task))
+  const schedule = { ...named, description: 'changed after the newest task' }
+  await client.call('UpdateSchedule', { schedule, updateMask: { paths: ['description'] } })
+  await page.goto(`/#/${namespace}/queues/backlog`)
+  await page.getByText('More', { exact: true }).click()
+  await press(page, 'Purge queue backlog')
+  await submit(page, /^1,00\d tasks cancelled/)
+  const { count } = await client.countTasks({ queues: ['backlog'], states: ['CANCELLED'] })
+  assert.equal(count, 1_003)
 }

@@ -102,7 +102,7 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
   const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
   const notes =
     snoozed > 0 ? [`The filter matches ${plural(snoozed, 'snoozed or sleeping task')}.`] : []
-  if (kind === cancel) notes.push('Buffered runs of schedules are not counted.')
+  if (kind === cancel) notes.push('Any buffered runs of schedules are cancelled too.')
   const counted = { amount, isLowerBound: answer.lowerBound === true, filter, notes }
   return kind === retry && amount > 0
     ? { ...counted, ...(await checkHazards(route, filter)) }
@@ -165,7 +165,14 @@ async function limitToExisting(route: Route, kind: FilterKind, filter: Filter): 
     const query = { orderBy: 'create_time desc', pageSize: '1' }
     // The server refuses this order while it builds its index. Then the bound alone protects.
     const page = await get<'ListTasksResponse'>(`${at}tasks`, query).catch(() => undefined)
-    return cutOff(filter, 'createTime', page?.tasks?.[0]?.createTime)
+    const newest = page?.tasks?.[0]?.createTime
+    if (kind !== cancel || newest === undefined) return cutOff(filter, 'createTime', newest)
+    // A buffered run counts as created when its schedule was last changed. Somebody who pauses a
+    // schedule and then purges its queue would otherwise keep those runs.
+    const byChange = { ...query, orderBy: 'update_time desc' }
+    const { schedules } = await get<'ListSchedulesResponse'>(`${at}schedules`, byChange)
+    const changed = schedules?.[0]?.updateTime ?? newest
+    return cutOff(filter, 'createTime', Date.parse(changed) > Date.parse(newest) ? changed : newest)
   }
   const { states: _, retryingKinds: __, ...ofDeadLetters } = filter
   const query = { ...toTaskQuery(ofDeadLetters), pageSize: '1' }
