@@ -5,11 +5,13 @@
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { awaitAlert } from './forms.ts'
 import { checkPage, type DashboardFixture, saveScreenshots } from './support.ts'
 import { browserSettings, closeAfterTest, openTab } from './tab.ts'
 
 export const reportSteps = {
   'pauses and backups are events, and the audit log has their outcomes': clusterEvents,
+  'a location for backups that cannot be read is not called missing': unreadableBackups,
   'the search admits that more match, and obeys an early Enter': search,
   'an empty list or forecast says what it leaves out': emptyPages,
   'a schedule keeps the runs of its predecessor apart': predecessor,
@@ -51,6 +53,18 @@ async function clusterEvents({ page, client, cluster }: DashboardFixture): Promi
   await page.goto('/#/default/cluster')
   await page.getByRole('row', { name: /^Backup completed/ }).waitFor()
   await saveScreenshots(page, 'cluster-events')
+}
+
+async function unreadableBackups({ page }: DashboardFixture): Promise<void> {
+  // This makes the node answer as if its backup.location were a file.
+  await page.route(/\/v1\/cluster\/backups(?:\?|$)/, (route) => {
+    const url = new URL(route.request().url())
+    url.searchParams.set('location', import.meta.filename)
+    return route.continue({ url: url.href })
+  })
+  await page.goto('/#/default/settings/backups')
+  await awaitAlert(page, 'can not be read by the node')
+  await page.unrouteAll()
 }
 
 async function search({ page, client, receiver }: DashboardFixture): Promise<void> {

@@ -37,8 +37,9 @@ async function listBackups(location: string): Promise<{ readonly backups?: Backu
   try {
     return { backups: await listAll<Backup>(at, 'backups', { location }) }
   } catch (error) {
-    if (location === '' && error instanceof ApiError && error.violations[0]?.field === 'location')
-      return {}
+    // A configured location that cannot be read is refused for the same field.
+    const isNowhere = error instanceof ApiError && error.message.includes('without backup.location')
+    if (isNowhere) return {}
     throw error
   }
 }
