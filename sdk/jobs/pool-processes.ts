@@ -58,6 +58,7 @@ export class PoolProcesses {
       handlers: Object.keys(handlers),
       needsName: Object.values(handlers as Handlers).some(({ needsName }) => needsName),
       wantsErrors: this.#application.onHandlerError !== undefined,
+      wantsMemory: this.#settings.memoryBytesMax !== Infinity,
     }
     const pool = new ProcessPool(
       {

@@ -141,7 +141,8 @@ export class JobProcess {
     // A job with `once` gives up at an abort while its handler goes on, and must still be killed.
     await attempt.watch.handlerEnd
     this.#attempts.delete(name)
-    send({ type: 'outcome', attempt: name, outcome, memoryBytes: process.memoryUsage.rss() })
+    const memoryBytes = this.role.wantsMemory ? process.memoryUsage.rss() : 0
+    send({ type: 'outcome', attempt: name, outcome, memoryBytes })
   }
 }
 

@@ -38,6 +38,8 @@ export interface ProcessRole {
   readonly needsName: boolean
   /** Whether the worker has an `onHandlerError`, which the entry module may lack. */
   readonly wantsErrors: boolean
+  /** Whether the worker has a `maxMemory`. Measuring takes a sixth of an empty job's CPU time. */
+  readonly wantsMemory: boolean
 }
 
 export type ToProcess =

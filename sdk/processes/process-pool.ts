@@ -12,6 +12,7 @@
 import { monotonicMs } from '../base/clock.ts'
 import type { Executor, Reporting, WorkerAttempt } from '../worker/worker-attempt.ts'
 import type { ReportedOutcome } from '../worker/worker-outcomes.ts'
+import { Convoy } from './convoy.ts'
 import { type PassedAttempt, ProcessHandle, type ProcessOwner } from './process-handle.ts'
 
 const restartPauseMs = 2_000
@@ -43,6 +44,8 @@ export class ProcessPool implements Executor {
   /** The attempts whose batch is not full yet. */
   #waiting: WaitingAttempt[] = []
   #batchTimer: NodeJS.Timeout | undefined
+  /** The convoy of the assignments that are being passed in, which came in one message. */
+  #convoy: Convoy | undefined
   #runningCount = 0
   #lastFailure: string | undefined
   #isStopping = false
@@ -83,6 +86,7 @@ export class ProcessPool implements Executor {
 
   async run(attempt: WorkerAttempt, report: Reporting): Promise<ReportedOutcome> {
     this.#runningCount += 1
+    const convoy = this.#joinConvoy()
     const outcome = await new Promise<ReportedOutcome>((settle) => {
       // A task that timed out while it waited for its batch would do so again in every attempt.
       const dueMs = monotonicMs() + Math.min(this.#size.batch.waitMs, attempt.timeoutMs / 2)
@@ -92,6 +96,7 @@ export class ProcessPool implements Executor {
       if (!this.#waiting.includes(waiting)) return
       attempt.watch.signal.addEventListener('abort', () => this.#release((one) => one === waiting))
     })
+    await convoy.arrive()
     this.#runningCount -= 1
     this.#checkAwaited()
     return outcome
@@ -109,6 +114,13 @@ export class ProcessPool implements Executor {
     this.#release(() => true)
     for (const one of this.#processes) one.close()
     await Promise.all([...this.#processes].map(({ ended }) => ended))
+  }
+
+  #joinConvoy(): Convoy {
+    if (this.#convoy === undefined) queueMicrotask(() => (this.#convoy = undefined))
+    this.#convoy ??= new Convoy()
+    this.#convoy.join()
+    return this.#convoy
   }
 
   #countIdle(): number {
