@@ -29,7 +29,7 @@ async function measureCost(cluster: CountedCluster, per: number, act: () => Prom
   } satisfies Share
 }
 
-async function startCluster(shape?: Shape): Promise<CountedCluster> {
+export async function startCluster(shape?: Shape): Promise<CountedCluster> {
   const cluster = new CountedCluster(shape)
   await cluster.start()
   return cluster
@@ -49,7 +49,7 @@ async function sendRequest(
 }
 
 /** Sends all requests at once, and advances virtual time until all have been answered. */
-async function sendAllRequests(
+export async function sendAllRequests(
   cluster: CountedCluster,
   method: string,
   requests: readonly object[],
@@ -59,7 +59,7 @@ async function sendAllRequests(
     sendRequest(cluster, method, request).finally(() => (open -= 1)),
   )
   await cluster.until(() => open === 0)
-  await Promise.all(answers)
+  return await Promise.all(answers)
 }
 
 async function awaitDeliveries(cluster: CountedCluster, runs: number): Promise<void> {

@@ -63,6 +63,12 @@ interface Page {
   readonly nextPageToken: string
 }
 
+/** A page that was merged from the first few schedules of each shard. */
+interface MergedPage extends Page {
+  /** Whether it ends where the read of one shard stopped, so that a longer read might add to it. */
+  readonly endsAtCut: boolean
+}
+
 /** The schedules that a request asks for. */
 interface ScheduleQuery {
   readonly context: ScheduleContext
@@ -132,9 +138,29 @@ function findPage(source: ScheduleQuery, order: Order, paging: Paging): Promise<
   // An unfiltered listing in id order, such as an export, needs no search index.
   const isScan = isById && Object.keys(filter ?? {}).length === 0
   if (filter !== undefined && by !== 'next_run_time' && !isScan) {
-    return pageByIndex(source, { filter, order: by, descending }, paging)
+    const query = { filter, order: by, descending }
+    return readShares(source, paging, (limit) => pageByIndex(source, { ...query, limit }, paging))
   }
-  return isById ? pageById(source, paging) : pageByOrder(source, order, paging)
+  if (!isById) return pageByOrder(source, order, paging)
+  // A filter on the next run may match few schedules, so its scans read whole pages anyway.
+  if (filter === undefined) return pageById(source, paging, paging.pageSize)
+  return readShares(source, paging, (limit) => pageById(source, paging, limit))
+}
+
+/**
+ * Asks each shard only for its likely share of a page, because the next page reads any surplus
+ * again. Ids are hashed to shards, so a share rarely exceeds its mean by three standard deviations.
+ * If one does, every shard is asked for a whole page.
+ */
+async function readShares(
+  { context }: ScheduleQuery,
+  { pageSize }: Paging,
+  read: (limitPerShard: number) => Promise<MergedPage>,
+): Promise<Page> {
+  const mean = pageSize / context.shardCount()
+  const share = Math.min(pageSize, Math.ceil(mean + 3 * Math.sqrt(mean)) + 1)
+  const merged = await read(share)
+  return merged.endsAtCut && share < pageSize ? await read(pageSize) : merged
 }
 
 function search(source: ScheduleQuery, query: Omit<ScheduleSearch, 'namespace'>) {
@@ -181,14 +207,14 @@ async function countByScan(source: ScheduleQuery): Promise<Output<'CountSchedule
 
 async function pageByIndex(
   source: ScheduleQuery,
-  query: Pick<ScheduleSearch, 'filter' | 'order' | 'descending'>,
+  query: Pick<ScheduleSearch, 'filter' | 'order' | 'descending' | 'limit'>,
   { pageToken, pageSize }: Paging,
-): Promise<Page> {
+): Promise<MergedPage> {
   const isById = query.order === 'schedule_id'
   const prefix = isById && !query.descending && source.namespace ? keyPrefix(source.namespace) : ''
   const [rank, key = ''] = isById ? [0, prefix + pageToken] : pageToken.split(' ')
   const after = pageToken === '' ? null : { rank: Number(rank), key }
-  const parts = await search(source, { ...query, after, limit: pageSize })
+  const parts = await search(source, { ...query, after })
   const compare = comparePositions(query.descending)
   // A shard that returned a full page may have more schedules that sort before other shards'
   // results. The merged order is therefore reliable only up to the earliest such cut-off.
@@ -206,8 +232,9 @@ async function pageByIndex(
     .sort((a, b) => compare(a.at, b.at))
   const page = sure.slice(0, countThatFits(sure, pageSize, bytesOf))
   const last = page.length < sure.length ? page.at(-1)?.at : cut
-  if (last === undefined) return { page, nextPageToken: '' }
-  return { page, nextPageToken: isById ? last.key.slice(prefix.length) : formatPageToken(last) }
+  if (last === undefined) return { page, nextPageToken: '', endsAtCut: false }
+  const nextPageToken = isById ? last.key.slice(prefix.length) : formatPageToken(last)
+  return { page, nextPageToken, endsAtCut: page.length === sure.length }
 }
 
 function formatPageToken({ rank, key }: Position): string {
@@ -215,9 +242,16 @@ function formatPageToken({ rank, key }: Position): string {
 }
 
 /** Merges the shards' pages, each of which is in key order. */
-async function pageById(source: ScheduleQuery, paging: Paging): Promise<Page> {
-  const shards = allShards(source.context)
-  const parts = await Promise.all(shards.map((shard) => scanShard(source, shard, paging)))
+async function pageById(
+  source: ScheduleQuery,
+  paging: Paging,
+  limitPerShard: number,
+): Promise<MergedPage> {
+  const parts = await Promise.all(
+    allShards(source.context).map((shard) =>
+      scanShard(source, shard, paging.pageToken, limitPerShard),
+    ),
+  )
   const id = ({ schedule: { key } }: Found): string => (source.namespace === '' ? key : idOf(key))
   const sorted = parts.flatMap(({ found }) => found).sort((a, b) => compareText(id(a), id(b)))
   // A shard whose scan stopped early may have more schedules that sort before other shards'
@@ -226,7 +260,8 @@ async function pageById(source: ScheduleQuery, paging: Paging): Promise<Page> {
   const sure = cut === undefined ? sorted : sorted.filter((one) => id(one) <= cut)
   const page = sure.slice(0, countThatFits(sure, paging.pageSize, bytesOf))
   const last = page.length < sure.length ? page.at(-1) : undefined
-  return { page, nextPageToken: last === undefined ? (cut ?? '') : id(last) }
+  if (last !== undefined) return { page, nextPageToken: id(last), endsAtCut: false }
+  return { page, nextPageToken: cut ?? '', endsAtCut: cut !== undefined }
 }
 
 async function pageByOrder(source: ScheduleQuery, order: Order, paging: Paging): Promise<Page> {
@@ -279,15 +314,20 @@ async function* scanAllShards(source: ScheduleQuery): AsyncGenerator<readonly Fo
   }
 }
 
-/** Reads a shard until it has found enough to fill a page, or has read `shardPagesMax` times. */
-async function scanShard(source: ScheduleQuery, shard: RaftGroupId, paging: Paging) {
-  // Without a filter, one more than a page is enough. The next page reads the surplus again.
+/** Reads a shard until it has found `count` schedules, or has read `shardPagesMax` times. */
+async function scanShard(
+  source: ScheduleQuery,
+  shard: RaftGroupId,
+  afterId: string,
+  count: number,
+): Promise<Scanned> {
+  // Without a filter, one more is enough. It shows whether another page follows.
   const isAll = source.filter !== undefined && Object.keys(source.filter).length === 0
-  const limit = isAll ? Math.min(shardPageMax, paging.pageSize + 1) : shardPageMax
-  const { found, ...first } = await scanPage(source, shard, paging.pageToken, limit)
+  const limit = isAll ? Math.min(shardPageMax, count + 1) : shardPageMax
+  const { found, ...first } = await scanPage(source, shard, afterId, limit)
   let { cutAt } = first
   for (let pages = 1; pages < shardPagesMax && cutAt !== undefined; pages += 1) {
-    if (found.length >= paging.pageSize) break
+    if (found.length >= count) break
     const next = await scanPage(source, shard, cutAt)
     found.push(...next.found)
     cutAt = next.cutAt
@@ -318,7 +358,8 @@ async function toWire(
   const { context, call } = source
   const lastKey = ({ schedule }: Found): string =>
     occurrenceKey(schedule.key, lifeOf(schedule).lastTaskMs)
-  const reads = [...Map.groupBy(page, ({ shard }) => shard)].map(([shard, raftGroup]) =>
+  const haveRun = page.filter(({ schedule }) => lifeOf(schedule).lastTaskMs !== 0)
+  const reads = [...Map.groupBy(haveRun, ({ shard }) => shard)].map(([shard, raftGroup]) =>
     readShard(context, shard, { tasks: raftGroup.map(lastKey), stale: true }, call),
   )
   const tasks = (await Promise.all(reads)).flatMap((answer) => answer.tasks)
