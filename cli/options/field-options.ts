@@ -42,12 +42,10 @@ export function parseFieldOptions(
   const message: Record<string, unknown> = {}
   const named: string[] = []
   const begun = new Set<string>()
-  for (const [flags, { path, read, whole }] of Object.entries(fields)) {
-    const { option, key } = parseFlagsCached(flags)
+  for (const { key, name, steps, field } of prepareFields(fields)) {
     const given: unknown = options[key as never]
-    // `--paused` and `--no-paused` share one value.
-    if (given === undefined || option.negate) continue
-    const name = option.long ?? flags
+    if (given === undefined) continue
+    const { path, read, whole } = field
     if (read === parseUpdatedPairs) {
       const texts = given as readonly string[]
       // This call only validates: it refuses removals, since a new resource has nothing to remove.
@@ -55,7 +53,7 @@ export function parseFieldOptions(
       for (const one of listPairNames(texts, name)) named.push(`${path}.${one}`)
     } else named.push(path)
     if (whole !== undefined && name === `--${whole.first}`) begun.add(whole.path)
-    setNestedValue(message, path.split('.').map(camelCase), read(given as never, name))
+    setNestedValue(message, steps, read(given as never, name))
     if (whole !== undefined && !begun.has(whole.path)) {
       throw missingOptionError(name, `--${whole.first}`, whole.example)
     }
@@ -63,15 +61,28 @@ export function parseFieldOptions(
   return { message, paths: named }
 }
 
-/** Caches parsed flags, which `task create --file` would otherwise parse again for every row. */
-const parsed = new Map<string, { readonly option: Option; readonly key: string }>()
+interface PreparedField {
+  readonly field: FieldOption
+  /** The option as users write it, and as the parsed options call it. */
+  readonly name: string
+  readonly key: string
+  /** The properties that lead to the field in the message. */
+  readonly steps: readonly string[]
+}
 
-function parseFlagsCached(flags: string): { readonly option: Option; readonly key: string } {
-  const known = parsed.get(flags)
-  if (known !== undefined) return known
-  const option = new Option(flags)
-  parsed.set(flags, { option, key: option.attributeName() })
-  return parseFlagsCached(flags)
+/** Each table is prepared once, because `task create --file` applies it to every row. */
+const prepared = new WeakMap<FieldOptions, readonly PreparedField[]>()
+
+function prepareFields(fields: FieldOptions): readonly PreparedField[] {
+  return prepared.getOrInsertComputed(fields, () =>
+    Object.entries(fields).flatMap(([flags, field]) => {
+      const option = new Option(flags)
+      // `--paused` and `--no-paused` share one value.
+      if (option.negate) return []
+      const steps = field.path.split('.').map(camelCase)
+      return [{ field, name: option.long ?? flags, key: option.attributeName(), steps }]
+    }),
+  )
 }
 
 /** Maps each option's name to the field path that `--clear` unsets for it. */

@@ -9,7 +9,7 @@
 // columns, the spelling of a date, and zeros at the end of a fraction. The id is a format: what it
 // hashes must never change.
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { optionColumns } from './columns.ts'
 import { isObject, parseExactJson } from './rows.ts'
 
@@ -23,8 +23,7 @@ export interface RowContent {
   readonly payload: string | readonly [string]
 }
 
-export const sha256 = (content: string | Uint8Array): string =>
-  createHash('sha256').update(content).digest('hex').slice(0, 32)
+export const sha256 = (content: string | Uint8Array): string => hash('sha256', content).slice(0, 32)
 
 export function hashAsWritten({ salt, values, payload }: RowContent): string {
   // Hash only the options that are set, so that a later release with more options computes the same

@@ -40,7 +40,10 @@ export async function parseRowDefaults(
   options: Readonly<Record<string, unknown>>,
 ): Promise<Defaults> {
   const { data, contentType, requestId } = options as Readonly<Record<string, string | undefined>>
-  const keys = optionColumns.map(({ key }) => key).filter((key) => key !== 'data')
+  // Each row copies these values several times, so the options that are not set are left out.
+  const keys = optionColumns
+    .map(({ key }) => key)
+    .filter((key) => key !== 'data' && options[key] !== undefined)
   const given = data === undefined ? undefined : { data, ...(contentType && { contentType }) }
   const { task } = await parseTaskOptions(given ?? {})
   return {
