@@ -91,10 +91,10 @@ export function formatResourceDocument(
   if (resources.length === 0) return 'resources: []'
   // The library's syntax tree for all resources of a large cluster would take a GiB. Equal objects
   // do not become YAML aliases, so that users can edit each one separately.
+  // Without `directives: false`, it would search each tree for tags, of which there are none.
+  const options = { lineWidth: 0, aliasDuplicateObjects: false, directives: false }
   const items = all.resources.map((resource) =>
-    stringify({ resources: [resource] }, { lineWidth: 0, aliasDuplicateObjects: false }).slice(
-      heading.length,
-    ),
+    stringify({ resources: [resource] }, options).slice(heading.length),
   )
   return (heading + items.join('')).trimEnd()
 }
