@@ -4,6 +4,7 @@ Calling one runs none of its code, so its task would complete although nothing w
 """
 
 import inspect
+from types import FunctionType, MethodType
 
 from schedd._outcomes import NonRetryableError
 
@@ -16,8 +17,12 @@ GENERATOR_TEXT = (
 
 def is_generator_function(handler: object) -> bool:
     """An ordinary function that returns a generator has run, and does not count."""
-    calls = (handler, getattr(type(handler), "__call__", None))  # noqa: B004
-    return any(inspect.isgeneratorfunction(one) or inspect.isasyncgenfunction(one) for one in calls)
+    if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+        return True
+    if isinstance(handler, (FunctionType, MethodType)):
+        return False
+    call = getattr(type(handler), "__call__", None)  # noqa: B004
+    return inspect.isgeneratorfunction(call) or inspect.isasyncgenfunction(call)
 
 
 def refuse_generator(handler: object, what: str = "the handler") -> None:

@@ -192,7 +192,11 @@ def without_unset(json: Any) -> Any:
     if isinstance(json, list):
         return [without_unset(one) for one in json]
     if isinstance(json, dict):
-        return {key: without_unset(one) for key, one in json.items() if one is not None}
+        return {
+            key: without_unset(one) if isinstance(one, (dict, list)) else one
+            for key, one in json.items()
+            if one is not None
+        }
     return json
 
 

@@ -171,7 +171,7 @@ class _Server:
 
 def _measure_memory() -> int:
     """Returns the resident memory in bytes. Without /proc, as on macOS, it returns the peak."""
-    with contextlib.suppress(OSError), open("/proc/self/statm") as file:
+    with contextlib.suppress(OSError), open("/proc/self/statm", "rb", buffering=0) as file:
         return int(file.read().split()[1]) * mmap.PAGESIZE
     import resource  # Windows has no such module, and imports this file too.
 
