@@ -82,6 +82,7 @@ const comparableWithVersions = [
   'aged-start',
   'aged-backlog',
   'aged-campaign',
+  'interfaces',
   'everyday',
   ...sceneNames,
   ...countScenarios.map(({ name }) => name),

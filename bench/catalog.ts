@@ -6,6 +6,7 @@ import { agedBacklog, agedCampaign, agedStart } from './aged/restarts.ts'
 import { agedSplit } from './aged/split.ts'
 import { countScenarios } from './counts/scenarios.ts'
 import { sceneScenarios } from './everyday/scenes.ts'
+import { interfaces } from './interfaces/growth.ts'
 import type { ComparedScenario, Scenario } from './scenario.ts'
 import { burst } from './scenarios/burst.ts'
 import { coldHosts } from './scenarios/cold-hosts.ts'
@@ -33,6 +34,7 @@ export const scenarios: readonly Scenario[] = [
   steps,
   sleepers,
   growth,
+  interfaces,
   agedMidnight,
   agedStart,
   agedBacklog,
