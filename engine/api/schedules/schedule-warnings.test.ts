@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import { zoneOf } from '#engine/schedule/index'
 import { parseRrule } from '#engine/schedule/rrule-syntax'
 import { checkZoneAbbreviation, apiCodec, readTime } from '#proto'
@@ -44,6 +45,18 @@ test('a rule that takes its minute or second from the creation says at which tim
   assert.equal(doubt(';BYHOUR=9;BYMINUTE=0;BYSECOND=0'), '')
   assert.equal(doubt(';BYHOUR=9', '2027-01-15T00:00Z'), '')
   assert.equal(doubt(''), '')
+})
+
+test('a rule whose start lies within a second says that it loses its first run', () => {
+  const doubt = (rule: string, start: string): string =>
+    doubtOf({ rrules: [rule], startTime: toTimestamp(Date.parse(start)) }, start)
+  const within = '2027-01-15T14:45:28.123Z'
+  assert.match(doubt('FREQ=MONTHLY', within), /does not run at its start.*whole second$/)
+  assert.equal(doubt('FREQ=MONTHLY', '2027-01-15T14:45:28Z'), '')
+  assert.equal(doubt('FREQ=MONTHLY;BYMONTHDAY=20', within), '')
+  assert.equal(doubt('FREQ=DAILY;BYHOUR=9;BYMINUTE=0;BYSECOND=0', within), '')
+  // Without a start, the rule counts from its creation, at which nobody expects a run.
+  assert.equal(doubtOf({ rrules: ['FREQ=MONTHLY'] }, within), '')
 })
 
 test('an abbreviation is said to stand for the zone that it is evaluated in', () => {

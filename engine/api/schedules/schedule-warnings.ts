@@ -5,6 +5,7 @@ import {
   findShortMonthGaps,
   type SpecViolation,
   findImplicitTimeParts,
+  findMissedStarts,
   zoneOf,
 } from '#engine/schedule/index'
 import type { StoredSchedule } from '#engine/shard/codec/schedule-spec'
@@ -30,6 +31,10 @@ export function scheduleWarnings(
   const warnings = [
     ...toSpecWarnings('SHORT_MONTHS', isDecided ? [] : findShortMonthGaps(spec, anchor, key)),
     ...toSpecWarnings('TIME_FROM_START', findImplicitTimeParts(spec.rrules, anchor)),
+    ...toSpecWarnings(
+      'TIME_FROM_START',
+      spec.startTime ? findMissedStarts(spec.rrules, anchorMs) : [],
+    ),
   ]
   const message = describeZoneAbbreviation(spec.timeZone) ?? describeFixedOffsetZone(spec.timeZone)
   if (message === undefined) return warnings
