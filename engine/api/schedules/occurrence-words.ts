@@ -5,6 +5,8 @@ import type { Output } from '#engine/kernel/wire-types'
 import { lastErrorToWire } from '#engine/shard/task-output'
 import {
   idOf,
+  isSnoozed,
+  isSuspended,
   lifeOf,
   occurrenceKey,
   type OccurrenceOutcome,
@@ -69,8 +71,13 @@ export function explainTask(task: TaskRecord): Explanation {
   const end = endedAtMs > 0 ? ` (${endReason})` : ''
   const error = state === 'COMPLETED' ? null : lastErrorToWire(task)
   const why = error === null ? '' : `; its last error was ${describeError(error)}`
+  // A job that waits in a step is snoozed too, but a signal or a child may wake it earlier.
+  const snooze =
+    isSnoozed(task) && !isSuspended(task)
+      ? `; it is snoozed until ${iso(task.nextAttemptAtMs)}`
+      : ''
   const message = `it ran as task ${id}, made by ${source}${missed}; the task is ${state}${end}`
-  return buildExplanation('RAN', message + why, createdAtMs)
+  return buildExplanation('RAN', message + snooze + why, createdAtMs)
 }
 
 function explainOutcome(schedule: ScheduleRecord, outcome: OccurrenceOutcome): Explanation {

@@ -171,6 +171,16 @@ test("times that are no longer the schedule's are explained by their outcomes", 
   await assert.rejects(explainTask('s@20271399T000000.000Z'), { code: 'TASK_NOT_FOUND' })
 })
 
+test('a run that is snoozed says until when, since it has no error to show', async (t) => {
+  const { fixture, passUntil, timeOf, idAt, why } = await startDaily(t)
+  await passUntil(timeOf(0))
+  await fixture.run(idAt(0))
+  await fixture.end(idAt(0), 'SNOOZED', { backoffMs: hourMs, agesAnew: true })
+  const untilMs = timeOf(0) + hourMs
+  const end = `is RETRYING; it is snoozed until ${new Date(untilMs).toISOString()}`
+  assert.ok((await why(timeOf(0))).endsWith(end), await why(timeOf(0)))
+})
+
 test('SCHEDULE-9: a repeat that was skipped does not hide the attempt of its time', async (t) => {
   const { fixture, run, days, why, passUntil, timeOf, idAt, trigger } = await startDaily(t)
   await run(0, 'FAILED_PERMANENT')

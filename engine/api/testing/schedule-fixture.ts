@@ -246,9 +246,13 @@ export class ScheduleFixture {
     if (outcome !== undefined) await this.end(id, outcome)
   }
 
-  async end(id: string, outcome: AttemptResult['outcome']): Promise<void> {
+  async end(
+    id: string,
+    outcome: AttemptResult['outcome'],
+    more: Partial<AttemptResult> = {},
+  ): Promise<void> {
     const task = this.shard.replica.machine.readTask(`default/${id}`)
-    await this.report({ task: task?.number ?? 0, token: task?.lease?.token ?? 0 }, outcome)
+    await this.report({ task: task?.number ?? 0, token: task?.lease?.token ?? 0 }, outcome, more)
   }
 
   /**
@@ -258,6 +262,7 @@ export class ScheduleFixture {
   async report(
     lease: Pick<AttemptResult, 'task' | 'token'>,
     outcome: AttemptResult['outcome'] = 'SUCCEEDED',
+    more: Partial<AttemptResult> = {},
   ): Promise<readonly Outcome[]> {
     const { nowMs } = this
     const result: AttemptResult = {
@@ -270,6 +275,7 @@ export class ScheduleFixture {
       endedAtMs: nowMs,
       retryAfterMs: 0,
       jitter: 0,
+      ...more,
     }
     return await this.apply({ type: 'CompleteAttempts', sessionId, results: [result] })
   }
