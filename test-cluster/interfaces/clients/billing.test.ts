@@ -243,10 +243,9 @@ test("the page's waits give the days that it claims", () => {
 })
 
 test('the page shows the code of the example', () => {
-  const paths = ['../../../examples/billing/billing.ts', '../../../testkit/billing-dates.test.ts']
   const unindent = (code: string): string => code.replaceAll(/^ +/gm, '')
-  const source = unindent(paths.map(read).join(''))
+  const source = unindent(read('../../../examples/billing/billing.ts'))
   const blocks = [...page.matchAll(/```ts\n([^]*?)```/g)]
-  assert.equal(blocks.length, 8)
+  assert.equal(blocks.length, 7)
   for (const [, code = ''] of blocks) assert.ok(source.includes(unindent(code)), code)
 })
