@@ -86,7 +86,10 @@ const rules: readonly StepRule[] = [
   { step: 'proposer: batch and encode', path: /^engine\/leader\/proposer/ },
   { step: 'executor: report', path: /^engine\/dispatch\/executors\/executor-session/ },
   { step: 'scheduler: leader plans', path: /^engine\/leader\/leader-scheduler/ },
-  { step: 'executor: webhook', path: /^engine\/(delivery\/|dispatch\/executors\/(build-attempt|attempt-run))/ },
+  {
+    step: 'executor: webhook',
+    path: /^engine\/(delivery\/|dispatch\/executors\/(build-attempt|attempt-run))/,
+  },
   { step: 'scheduler: leader plans', path: /^engine\/(dispatch\/|leader\/clock-)/ },
   { step: 'executor: webhook', path: /^node_modules\/undici\// },
   {

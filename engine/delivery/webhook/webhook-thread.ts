@@ -46,16 +46,16 @@ type Done = (report: AttemptReport) => void
 
 /** An attempt that has been handed to the thread. */
 class SentAttempt implements RunningAttempt {
-  readonly #run: number
-  readonly #cutRun: (run: number, why: string) => void
+  private readonly run: number
+  private readonly cutRun: (run: number, why: string) => void
 
   constructor(run: number, cutRun: (run: number, why: string) => void) {
-    this.#run = run
-    this.#cutRun = cutRun
+    this.run = run
+    this.cutRun = cutRun
   }
 
   cut(why: string): void {
-    this.#cutRun(this.#run, why)
+    this.cutRun(this.run, why)
   }
 }
 
