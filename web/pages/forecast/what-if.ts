@@ -9,6 +9,7 @@ import { assignErrorsToFields } from '#web/controls/form-fields'
 import { type Field, Form, type Values } from '#web/controls/form'
 import { count, formatSpan } from '#web/text/format'
 import { useDebounced, useLive } from '#web/api/live'
+import { schedulePath } from '#web/api/schedule-path'
 import { quoteForShell, schedctl } from '#web/text/schedctl'
 import { plural } from '#web/text/wording'
 import type { Message } from '#web/messages'
@@ -20,7 +21,6 @@ import {
   longestDelayMs,
   type Source,
 } from './forecast-data.ts'
-import { schedulePath } from '../schedules/schedule-actions.ts'
 import { comparedQueue } from './forecast-shape.ts'
 import { isInRow, type Schedule, fetchSchedulesWithTimes } from './members.ts'
 import { timesText } from './source-table.ts'

@@ -4,10 +4,10 @@
 import { type ComponentChildren, h } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { ApiError, get, changeAfterDryRun } from '#web/api/api'
+import { schedulePath } from '#web/api/schedule-path'
 import { callout } from '#web/controls/controls'
 import { Form, type Values } from '#web/controls/form'
 import type { Schedule } from '#web/messages'
-import { schedulePath } from './schedule-actions.ts'
 import {
   changedFields,
   buildScheduleChange,

@@ -6,11 +6,11 @@ import { get } from '#web/api/api'
 import { longText, pill, table } from '#web/controls/controls'
 import { count, skipText, formatSpan, formatEnum } from '#web/text/format'
 import { useLive } from '#web/api/live'
+import { schedulePath } from '#web/api/schedule-path'
 import type { Schedule, Task } from '#web/messages'
 import { linkTo, type Route } from '#web/browser/route'
 import { waitText } from '../tasks/parts/family.ts'
 import { isOfPredecessor, runDurationMs } from './run-figures.ts'
-import { schedulePath } from './schedule-actions.ts'
 import { timeText } from './next-times.ts'
 
 const dotCount = 20

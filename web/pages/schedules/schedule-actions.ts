@@ -10,6 +10,7 @@ import { assignErrorsToFields } from '#web/controls/form-fields'
 import { type Field, FormButton, type Values } from '#web/controls/form'
 import { skipText } from '#web/text/format'
 import { useDebounced, useLive } from '#web/api/live'
+import { schedulePath } from '#web/api/schedule-path'
 import type { Schedule } from '#web/messages'
 import { describeTime, parseTimeField, timeField } from '#web/controls/time-field'
 import { enumName, listEnumLabels } from '#web/resources/field-codecs'
@@ -23,9 +24,6 @@ export interface Subject {
   readonly schedule: Schedule
   readonly after: () => Promise<void>
 }
-
-export const schedulePath = ({ namespace = '', scheduleId = '' }: Schedule): string =>
-  path`/v1/namespaces/${namespace}/schedules/${scheduleId}`
 
 const buildScheduleCommand = (
   verb: string,

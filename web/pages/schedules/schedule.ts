@@ -21,6 +21,7 @@ import {
 import { count, specText, targetText, formatEnum } from '#web/text/format'
 import { JsonButton } from '#web/controls/json-view'
 import { useLive } from '#web/api/live'
+import { schedulePath } from '#web/api/schedule-path'
 import type { Message, Schedule } from '#web/messages'
 import { choiceLabel, describeNewerFields, settingAt } from '#web/resources/table-settings'
 import { go, linkTo, type Route } from '#web/browser/route'
@@ -33,7 +34,6 @@ import {
   pauseOrResume,
   pauseUntil,
   runNow,
-  schedulePath,
 } from './schedule-actions.ts'
 import { isOfPredecessor } from './run-figures.ts'
 import { ScheduleSummary } from './schedule-summary.ts'

@@ -7,6 +7,7 @@ import { callout, loading } from '#web/controls/controls'
 import { assignErrorsToFields, type Values } from '#web/controls/form-fields'
 import { skipText } from '#web/text/format'
 import { useDebounced, useLive } from '#web/api/live'
+import { schedulePath } from '#web/api/schedule-path'
 import type { Message, Schedule } from '#web/messages'
 import { zoneName } from '#web/text/zone'
 import {
@@ -17,7 +18,6 @@ import {
   shownMax,
   timeText,
 } from './next-times.ts'
-import { schedulePath } from './schedule-actions.ts'
 import { countRunsLeft } from './run-figures.ts'
 import {
   buildScheduleChange,
