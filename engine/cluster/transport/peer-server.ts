@@ -172,7 +172,8 @@ export class PeerServer {
     refuseIf(this.#owner.outdated.get(from))
     const sent = Promise.withResolvers<void>()
     const recipient: Recipient = {
-      peer: `frames of node ${from}`,
+      // A connection that the peer has replaced may stay open here, with answers that never leave.
+      peer: `frames of node ${from} from port ${socket.remotePort}`,
       onSent: (act) => void sent.promise.then(act),
       sendingBytesMax: streamAnswerBytesMax,
     }

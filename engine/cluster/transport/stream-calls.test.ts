@@ -114,6 +114,20 @@ test('large answers leave one after the other, and small ones pass those that wa
   assert.deepEqual(await answers, ['large, held a', 'large, held b'])
 })
 
+test('a large answer that is stuck on a lost connection holds up none on the next', async (t) => {
+  const { from, state, call } = await pair(t)
+  const lost = assert.rejects(call('large, held'), /connection ended/)
+  await until(() => state.held.length === 1)
+  state.gone = 'removed'
+  await assert.rejects(call('x'), /connection ended/)
+  await lost
+  state.gone = undefined
+  const { frames } = from.traffic()
+  while (from.traffic().frames === frames) await call('until a new stream is accepted')
+  assert.equal(await call('large'), 'large')
+  state.held[0]?.()
+})
+
 test('a call fails as soon as its peer is gone', async (t) => {
   const { to, state, call } = await pair(t)
   const failed = assert.rejects(call('held'), /connection ended/)
