@@ -47,6 +47,11 @@ import { ShardQueries, type ShardQueriesOptions } from './shard-queries.ts'
 
 /** Lookups are refused while this many wait for the disk, since log entries queue behind them. */
 const loadingKeysMax = 1_000
+/**
+ * How long a leader lets a wait run before it asks for a read index. If that is refused, the router
+ * repeats the whole wait elsewhere, so the time must fit into the margin before a call's deadline.
+ */
+const unconfirmedWaitMsMax = 250
 
 const noReasons: WaitSources = {
   limitWaitOf: () => undefined,
@@ -163,8 +168,8 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
   }
 
   /**
-   * Waits for a task's state, and leaves this replica ready for a linearizable read. A leader waits
-   * first, because the entry that ends the wait usually makes a read index unnecessary: an entry
+   * Waits for a task's state, and leaves this replica ready for a linearizable read. A leader first
+   * waits briefly, because the entry that ends a short job makes a read index unnecessary: an entry
    * that was appended after the call arrived commits behind every write that had been acknowledged
    * by then. An older entry proves nothing, since its acknowledgements may reach a deposed leader.
    */
@@ -176,11 +181,13 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     const { isLeader, term, lastIndex } = this.handle
     const untilMs = this.waits.computeEndMs(wait)
     if (isLeader) {
-      await this.waits.waitUntil(wait, untilMs)
-      if (this.replica.appliedTerm === term && this.replica.appliedIndex > lastIndex) return
+      const unconfirmedUntilMs = this.options.clock.monotonicMs() + unconfirmedWaitMsMax
+      await this.waits.waitUntil(wait, Math.min(untilMs, unconfirmedUntilMs))
     }
-    await this.gate.prepareRead(request, timeoutMs)
-    // The wait may have ended on a stale state, such as one in which the task did not exist yet.
+    const { appliedTerm, appliedIndex } = this.replica
+    const isConfirmed = isLeader && appliedTerm === term && appliedIndex > lastIndex
+    if (!isConfirmed) await this.gate.prepareRead(request, timeoutMs)
+    // The first wait may have run out, or ended on a stale state in which the task did not exist.
     await this.waits.waitUntil(wait, untilMs)
   }
 
