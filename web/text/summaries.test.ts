@@ -44,6 +44,11 @@ test('a retry claims no success of its tasks, and a stopped operation is stoppin
   const redrive = { kind: 'OPERATION_KIND_REDRIVE', state: 'OPERATION_STATE_SUCCEEDED' } as const
   assert.deepEqual(describeOperationState(redrive), ['finished', ''])
   assert.equal(progressText({ ...redrive, ...counts }), '23 of 23 queued again')
+  // The count includes tasks that needed the change, but were left out.
+  assert.equal(
+    progressText({ ...redrive, unchangedCount: '1' }),
+    '0 queued again, 1 left unchanged',
+  )
   assert.equal(
     describeOperationState({ state: 'OPERATION_STATE_RUNNING', stopping: true })[0],
     'stopping',

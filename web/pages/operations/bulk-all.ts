@@ -102,7 +102,7 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
   const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
   const notes =
     snoozed > 0 ? [`The filter matches ${plural(snoozed, 'snoozed or sleeping task')}.`] : []
-  if (kind === cancel) notes.push('Any buffered runs of schedules are cancelled too.')
+  if (kind === cancel) notes.push('Matching buffered runs are not counted, but cancelled too.')
   const counted = { amount, isLowerBound: answer.lowerBound === true, filter, notes }
   return kind === retry && amount > 0
     ? { ...counted, ...(await checkHazards(route, filter)) }

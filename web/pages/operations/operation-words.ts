@@ -44,7 +44,7 @@ export function progressText(operation: Operation): string {
   const total = totalCount === undefined ? '' : ` of ${count(totalCount)}`
   const parts = [
     `${count(succeededCount)}${total} ${findOperationWords(kind).queued ?? 'done'}`,
-    unchangedCount && `${count(unchangedCount)} needed no change`,
+    unchangedCount && `${count(unchangedCount)} left unchanged`,
     failedCount && `${count(failedCount)} failed`,
     operation.scannedCount && `${count(operation.scannedCount)} searched`,
     describeTransfer(operation.transfer),
