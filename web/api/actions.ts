@@ -3,9 +3,11 @@
 //       a success, a refusal or a failure, the next press has a new one. The outcome is also unknown
 //       while the request is still under way.
 //   ACTION-2. Success is reported only when the action's operation has ended.
+//   ACTION-3. A repeat counts its relative times from the press that first sent the request.
 
 import { notify, notifyUnderWay } from '../elements/notices.ts'
 import type { Message } from '../messages.ts'
+import { withInputClockAt } from '../text/input-clock.ts'
 import { plural } from '../text/wording.ts'
 import { ApiError, apiEvents, failureText, get, newRequestId, path, Unconfirmed } from './api.ts'
 import { plainMessage } from './plain-message.ts'
@@ -42,6 +44,8 @@ interface OpenRequest {
   /** False while the request has only been checked by a dry run. */
   readonly mayHaveApplied: boolean
   readonly madeAtMs: number
+  /** Unset after a warning, because "in 2h" should count from the press that goes ahead. */
+  readonly sentAtMs?: number
 }
 
 /** The cluster may forget a request id after ten minutes, and would then make its change again. */
@@ -70,15 +74,18 @@ export async function runAction(submission: Submission): Promise<void> {
       'Your earlier attempt got no answer, and may have worked. Check that first.',
     )
   }
-  const request = isRepeat
+  const request: OpenRequest = isRepeat
     ? earlier
     : { id: newRequestId(), context, mayHaveApplied: false, madeAtMs: Date.now() }
+  const { sentAtMs = Date.now() } = request
   // If no answer comes, the user may close the form, reopen its draft and press again.
-  const underWay = { ...request, mayHaveApplied: true }
+  const underWay = { ...request, sentAtMs, mayHaveApplied: true }
   openRequests.set(key, underWay)
-  const outcome = await act(request.id).catch((error: unknown) => {
+  const acting = withInputClockAt(sentAtMs, () => act(request.id))
+  const outcome = await acting.catch((error: unknown) => {
     if (isOutcomeUnknown(error) || openRequests.get(key) !== underWay) throw error
-    if (error instanceof Unconfirmed || isTemporary(error)) openRequests.set(key, request)
+    if (error instanceof Unconfirmed) openRequests.set(key, request)
+    else if (isTemporary(error)) openRequests.set(key, { ...request, sentAtMs })
     else forgetRequest(key)
     throw error
   })

@@ -2,6 +2,7 @@
 // either the browser's zone or UTC.
 
 import { type Moment, readMoment } from '#proto/time'
+import { inputNowMs } from './input-clock.ts'
 
 /** An ISO time, or milliseconds since 1970. */
 type Time = string | number
@@ -65,10 +66,10 @@ export function editableTime(time: Time): string {
 
 /** Reads a time as `schedctl --at` does. Without a zone of its own, it is in the display zone. */
 export const readTypedTime = (text: string, timeZone = zone): ReturnType<typeof readMoment> =>
-  readMoment(text, { timeZone, nowMs: Date.now() })
+  readMoment(text, { timeZone, nowMs: inputNowMs() })
 
 export const toInstant = (moment: Moment): string =>
-  new Date('atMs' in moment ? moment.atMs : Date.now() + moment.delayMs).toISOString()
+  new Date('atMs' in moment ? moment.atMs : inputNowMs() + moment.delayMs).toISOString()
 
 /** Parses a fixed time, as a URL holds it, to an ISO time. Returns undefined for any other text. */
 export function parseInstant(text: string): string | undefined {

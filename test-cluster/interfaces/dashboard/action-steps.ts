@@ -3,7 +3,7 @@
 // them.
 
 import assert from 'node:assert/strict'
-import type { Page } from 'playwright-core'
+import type { Page, Request } from 'playwright-core'
 import { eventually } from '#test-cluster/rig/cluster-fixture'
 import { awaitAlert, button, openForm, press, submit } from './forms.ts'
 import { saveScreenshots, type SharedDashboard } from './support.ts'
@@ -11,6 +11,7 @@ import { saveScreenshots, type SharedDashboard } from './support.ts'
 export const actionSteps = {
   'a draft keeps its request id until the outcome is known': lostResponse,
   'a draft keeps its request id while no answer has come': noAnswer,
+  'a repeat sends the same times, also if they were typed as relative ones': relativeTimes,
   'a response that breaks off is no success': brokenResponse,
   'a warning comes before the change': warning,
   'pausing the selected schedules leaves an earlier pause alone': pauseSelected,
@@ -81,6 +82,37 @@ async function noAnswer({ page, client, namespace, receiver }: SharedDashboard):
   assert.equal((await client.countTasks({})).count, before.count + 1)
   await page.reload()
   await page.unrouteAll({ behavior: 'ignoreErrors' })
+}
+
+async function relativeTimes(shown: SharedDashboard): Promise<void> {
+  const { page, client, namespace, receiver } = shown
+  const sendTwice = async (end: string, notice: RegExp): Promise<void> => {
+    const sent: (string | null)[] = []
+    await loseResponse(page, end)
+    const record = (request: Request): void => {
+      if (request.postData()?.includes('requestId')) sent.push(request.postData())
+    }
+    page.on('request', record)
+    await page.getByRole('dialog').locator('button.main').click()
+    await awaitAlert(page, /may or may not have been made/)
+    await page.unrouteAll()
+    await submit(page, notice)
+    page.off('request', record)
+    assert.deepEqual(sent, [sent[0], sent[0]])
+  }
+  await page.goto(`/#/${namespace}/tasks`)
+  await openForm(page, 'New task', { URL: receiver.url, When: '5m ago' })
+  await sendTwice('/tasks', /^Task .* created\./)
+
+  await page.goto(`/#/${namespace}/schedules`)
+  const entries = { When: '0 0 1 1 *', URL: receiver.url, 'Not before': 'in 2h' }
+  await openForm(page, 'New schedule', entries)
+  await sendTwice('/schedules', /^Schedule .* created\./)
+
+  await client.queues.create({ queueId: 'timed' })
+  await page.goto(`/#/${namespace}/queues/timed`)
+  await openForm(page, 'Pause queue timed', { Ends: '1h' })
+  await sendTwice(':pause', /^Paused queue timed\./)
 }
 
 async function brokenResponse({ page, client, namespace }: SharedDashboard): Promise<void> {

@@ -39,6 +39,7 @@ export function runJobButton(route: Route, job: Job): ComponentChildren {
   const priority = declaration?.taskTemplate?.priority
   const send = async (values: Values, requestId: string): Promise<string> => {
     const input = readInput(values)
+    const due = parseDueTime(values['at'])
     await checkInput(declaration?.inputSchema, input)
     const content = input && { payload: toBase64(input), contentType: 'application/json' }
     const task = {
@@ -46,7 +47,7 @@ export function runJobButton(route: Route, job: Job): ComponentChildren {
       queue,
       priority,
       ...content,
-      ...parseDueTime(values['at']),
+      ...due,
     }
     const at = path`/v1/namespaces/${namespace}/tasks`
     const id = (await post<'CreateTaskResponse'>(at, { task, requestId })).task?.taskId ?? ''

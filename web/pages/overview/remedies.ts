@@ -8,6 +8,7 @@ import { resumeCluster } from '../cluster/pause.ts'
 import { Action } from '#web/controls/controls'
 import { FormButton, type Values } from '#web/controls/form'
 import type { Route } from '#web/browser/route'
+import { inputNowMs } from '#web/text/input-clock'
 import { schedctl } from '#web/text/schedctl'
 import type { PageProps } from '#web/api/session'
 import { capitalized } from '#web/text/wording'
@@ -129,7 +130,7 @@ export function acknowledgement(problem: Problem, { session }: PageProps): Compo
     return h(Action, { label: 'Reopen', name: `Reopen: ${title}`, isQuiet: true, act, command })
   }
   const send = async ({ note, hours }: Values, requestId: string): Promise<string> => {
-    const until = new Date(Date.now() + Number(hours) * hourMs).toISOString()
+    const until = new Date(inputNowMs() + Number(hours) * hourMs).toISOString()
     await post(`${at}:acknowledge`, { problemId, note, until, requestId })
     return 'Problem acknowledged.'
   }

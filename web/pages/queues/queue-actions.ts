@@ -4,6 +4,7 @@ import { type ComponentChildren, h } from 'preact'
 import { invoke, post, remove } from '#web/api/api'
 import { Action } from '#web/controls/controls'
 import { type Field, FormButton, type FormProps, type Values } from '#web/controls/form'
+import { inputNowMs } from '#web/text/input-clock'
 import { buildResourceCommand, pathOf } from '#web/resources/kind'
 import { go, type Route } from '#web/browser/route'
 import type { CommandOptions } from '#web/text/schedctl'
@@ -55,7 +56,7 @@ export function pauseButton(of: Pausable): ComponentChildren {
     command: (values) => of.command('pause', values),
     async send(values, requestId) {
       const minutes = pausesMinutes[values['for'] ?? '']
-      const until = minutes && new Date(Date.now() + minutes * 60_000).toISOString()
+      const until = minutes && new Date(inputNowMs() + minutes * 60_000).toISOString()
       const pause = { ...request, reason: values['reason'], until, requestId }
       return await sendPause(at, pause, `Paused ${name}.`)
     },

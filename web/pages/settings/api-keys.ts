@@ -17,6 +17,7 @@ import {
 } from '#web/resources/kind'
 import { withDescription, useResources } from '#web/resources/resource-list'
 import { type ShownOnce, useShownOnce } from '#web/resources/shown-once'
+import { inputNowMs } from '#web/text/input-clock'
 import { schedctl } from '#web/text/schedctl'
 import type { PageProps } from '#web/api/session'
 import { grantFields, formatChosenGrant, grantsCodec, grantsSetting, grantsText } from './grants.ts'
@@ -25,7 +26,7 @@ type ApiKey = Message<'ApiKey'> & Resource
 
 const lifetimeChoices = [30, 90, 365].map((days) => [`${days}d`, `in ${days} days`] as const)
 const computeExpireTime = (life: string): string =>
-  new Date(Date.now() + Number.parseInt(life, 10) * 86_400_000).toISOString()
+  new Date(inputNowMs() + Number.parseInt(life, 10) * 86_400_000).toISOString()
 
 export const keyKind: Kind<ApiKey> = {
   noun: 'key',
