@@ -1,5 +1,5 @@
-// Warns about recurrence rules that take the parts which they omit from the schedule's start time,
-// with a result that their author is unlikely to expect.
+// Warns about recurrence rules that give a time of day but omit its minute or second. Such a rule
+// takes the missing parts from the schedule's start time.
 
 import { parseRrule } from './rrule-syntax.ts'
 import type { SpecViolation } from './spec.ts'
@@ -24,22 +24,6 @@ export function findImplicitTimeParts(rrules: readonly string[], anchor: Date): 
     const description =
       `runs at ${time}, since omitted minutes and seconds come from the schedule's start or ` +
       `creation; add ${unnamed.map((part) => `;${part}=0`).join('')}`
-    return [{ field: `rrules[${at}]`, description }]
-  })
-}
-
-/**
- * Finds the rules that would first run at `startMs` if that were a whole second. A rule's times are
- * whole seconds, so a start such as `Date.now()` plus a trial comes just after the first of them.
- */
-export function findMissedStarts(rrules: readonly string[], startMs: number): SpecViolation[] {
-  if (startMs % 1000 === 0) return []
-  return rrules.flatMap((text, at) => {
-    const { months, monthDays, days, hours, minutes, seconds } = parseRrule(text)
-    if ([months, monthDays, days, hours, minutes, seconds].flat().length > 0) return []
-    const description =
-      'does not run at its start, but first a whole period later, since start_time has a ' +
-      'fraction of a second; to run then, round start_time up to a whole second'
     return [{ field: `rrules[${at}]`, description }]
   })
 }

@@ -164,7 +164,7 @@ function ignoreError(code: SchedulerError['code']): (error: unknown) => undefine
   }
 }
 
-/** A rule's times are whole seconds, so a start within a second would come after its first time. */
+/** A rule's times are whole seconds, and schedd rounds a start up only while it is in the future. */
 function toWholeSecond(time: Date): Date {
   return new Date(Math.ceil(time.getTime() / 1000) * 1000)
 }

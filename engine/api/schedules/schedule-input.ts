@@ -5,7 +5,7 @@ import { clampToMinimumRetention, resolveRetentions } from '#engine/catalog/rete
 import { defaultQueue } from '#engine/kernel/default-names'
 import type { FieldViolation } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { durationMs, timestampMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
+import { durationMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { validateNewDefinition, SpecError } from '#engine/schedule/index'
 import { compileScheduleTimes, type ScheduleTimes } from '#engine/leader/schedules/schedule-times'
@@ -50,6 +50,7 @@ import { jitterRange } from '../tasks/input/task-extras.ts'
 import { parseCallbacks, parseTaskDefinition, scheduleEvents } from '../tasks/input/task-input.ts'
 import { addedSecrets } from '../tasks/input/webhook-references.ts'
 import { resolveCatchup } from './catchup-bounds.ts'
+import { chooseAnchorMs } from './schedule-anchor.ts'
 import type { ScheduleContext } from './schedule-calls.ts'
 import type { QueueDefault } from './lost-runs.ts'
 import { toSubmittedSchedule } from './schedule-output.ts'
@@ -121,10 +122,11 @@ export async function checkSchedule(
   const callbacks = parseScheduleCallbacks(message, task, input)
   const jitter = message.jitter ?? inherited
   checkDuration({ v, field: `${path}jitter.max` }, jitter?.max, jitterRange)
-  const unchangedDays = before && retainedLocalDays(decodeSchedule(before.spec), given.spec)
+  const old = before && decodeSchedule(before.spec)
+  const unchangedDays = old && retainedLocalDays(old, given.spec)
   const stored: StoredSchedule = {
     message: withoutPayload(message),
-    anchorMs: timestampMs(message.spec?.startTime) ?? before?.createdAtMs ?? nowMs,
+    anchorMs: chooseAnchorMs(message.spec, nowMs, old) ?? before?.createdAtMs ?? nowMs,
     jitter: {
       maxMs: Math.max(0, durationMs(jitter?.max) ?? 0),
       isRandom: jitter?.mode === 'JITTER_MODE_RANDOM',
@@ -316,7 +318,8 @@ export function compileUnsavedSpec(
   field: string,
 ): ScheduleTimes {
   const message = wholeMessage('Schedule', { spec })
-  const anchorMs = timestampMs(spec.startTime) ?? context.clock.wallMs()
+  const nowMs = context.clock.wallMs()
+  const anchorMs = chooseAnchorMs(spec, nowMs) ?? nowMs
   const stored = { message, anchorMs, jitter: { maxMs: 0, isRandom: false }, localDays: true }
   return compile(context, { v: new Violations(), field }, { key, stored })
 }

@@ -47,11 +47,12 @@ test('a rule that takes its minute or second from the creation says at which tim
   assert.equal(doubt(''), '')
 })
 
-test('a rule whose start lies within a second says that it loses its first run', () => {
+test('a rule that counts from within a second says that it loses its first run', () => {
   const doubt = (rule: string, start: string): string =>
     doubtOf({ rrules: [rule], startTime: toTimestamp(Date.parse(start)) }, start)
   const within = '2027-01-15T14:45:28.123Z'
-  assert.match(doubt('FREQ=MONTHLY', within), /does not run at its start.*whole second$/)
+  assert.match(doubt('FREQ=MONTHLY', within), /just before start_time.*whole second$/)
+  assert.match(doubt('FREQ=MONTHLY;BYMONTHDAY=15', within), /just before start_time/)
   assert.equal(doubt('FREQ=MONTHLY', '2027-01-15T14:45:28Z'), '')
   assert.equal(doubt('FREQ=MONTHLY;BYMONTHDAY=20', within), '')
   assert.equal(doubt('FREQ=DAILY;BYHOUR=9;BYMINUTE=0;BYSECOND=0', within), '')

@@ -8,7 +8,7 @@ import {
   findMissedStarts,
   zoneOf,
 } from '#engine/schedule/index'
-import type { StoredSchedule } from '#engine/shard/codec/schedule-spec'
+import { type StoredSchedule, toPlainSpec } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import {
   listWaitingForJitter,
@@ -28,13 +28,11 @@ export function scheduleWarnings(
   const { offset } = zoneOf(spec.timeZone || 'UTC').at(Math.floor(anchorMs / 1000))
   const anchor = new Date(anchorMs + offset * 1000)
   const isDecided = spec.shortMonths !== 'SHORT_MONTHS_UNSPECIFIED'
+  const plain = toPlainSpec(spec, {}, () => undefined)
   const warnings = [
     ...toSpecWarnings('SHORT_MONTHS', isDecided ? [] : findShortMonthGaps(spec, anchor, key)),
     ...toSpecWarnings('TIME_FROM_START', findImplicitTimeParts(spec.rrules, anchor)),
-    ...toSpecWarnings(
-      'TIME_FROM_START',
-      spec.startTime ? findMissedStarts(spec.rrules, anchorMs) : [],
-    ),
+    ...toSpecWarnings('TIME_FROM_START', spec.startTime ? findMissedStarts(plain, anchorMs) : []),
   ]
   const message = describeZoneAbbreviation(spec.timeZone) ?? describeFixedOffsetZone(spec.timeZone)
   if (message === undefined) return warnings

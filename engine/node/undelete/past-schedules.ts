@@ -77,8 +77,9 @@ export class PastSchedules {
     const message = toSubmittedSchedule(record)
     const { spec } = message
     const schedule = { ...(message as Schedule), namespace, scheduleId, initialPauseReason: '' }
-    if (spec === null || !countsFromCreation(spec)) return schedule
-    // Otherwise "every two weeks" would count from today, and could change its weeks.
+    if (spec === null || !needsAnchor(spec)) return schedule
+    // Otherwise "every two weeks" would count from today, and could change its weeks. A rule
+    // whose start was rounded up would move by a second, since a past start is not rounded.
     const startTime = toTimestamp(decodeSpec(record.spec).anchorMs)
     return { ...schedule, spec: { ...schedule.spec, startTime } }
   }
@@ -101,9 +102,9 @@ function describe(
   }
 }
 
-/** Returns whether the times depend on when the schedule was created. */
-function countsFromCreation(spec: NonNullable<ScheduleMessage['spec']>): boolean {
-  if (spec.startTime !== null) return false
+/** Returns whether the times may count from an anchor that the spec does not give. */
+function needsAnchor(spec: NonNullable<ScheduleMessage['spec']>): boolean {
+  if (spec.startTime !== null) return spec.rrules.length > 0
   // An interval of whole days keeps the local time of its first run.
   const isAnchored = ({ anchor, every }: (typeof spec.intervals)[number]): boolean =>
     anchor === 'INTERVAL_ANCHOR_START' ||

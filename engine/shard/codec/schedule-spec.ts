@@ -19,7 +19,7 @@ export interface StoredSchedule {
   readonly message: ScheduleMessage
   /**
    * The time from which recurrence rules, and intervals anchored at START or COMPLETION, are
-   * counted.
+   * counted. It is the creation, the start, or the start rounded up to a whole second.
    */
   readonly anchorMs: number
   /** The schedule's own jitter, or the one that its queue had when the schedule was defined. */

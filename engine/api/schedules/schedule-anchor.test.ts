@@ -1,0 +1,133 @@
+// Tests schedules whose start has milliseconds. A failure means that a subscription gets its first
+// month free, or that sending an unchanged definition again moves or refuses a schedule.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { timestampMs, toDuration } from '#engine/kernel/wire-time'
+import { decodeSchedule, encodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { lifeOf } from '#machine'
+import type { MessageOutputs } from '#proto'
+import { apply, summarizeChanges } from '../testing/config-fixture.ts'
+import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { at, createTestSchedule, get, start, template } from '../testing/schedule-requests.ts'
+import { passUntil, readTestSchedule } from '../testing/zone-rules.ts'
+
+const trialEnd = '2040-01-15T10:00:00.123Z'
+const specOf = (rule: string, startTime = trialEnd): object => ({
+  rrules: [rule],
+  startTime: at(Date.parse(startTime)),
+})
+const monthly = specOf('FREQ=MONTHLY')
+const format = (ms = 0): string => new Date(ms).toISOString()
+
+async function readNextTime(fixture: ScheduleFixture, id = 's'): Promise<string> {
+  return format(timestampMs((await get(fixture, id)).nextTimes[0]))
+}
+
+/** Sends the definition of `s` again as a creation, as a file and as a replacement. */
+async function sendAgain(fixture: ScheduleFixture, spec: object): Promise<void> {
+  const schedule = { scheduleId: 's', spec, taskTemplate: template }
+  assert.ok((await createTestSchedule(fixture, schedule, { allowExisting: true })).existing)
+  assert.deepEqual(summarizeChanges(await apply(fixture, [{ schedule }])), ['s NONE'])
+  await update(fixture, schedule, 'spec')
+}
+
+async function update(fixture: ScheduleFixture, changes: object, path: string): Promise<void> {
+  const schedule = { scheduleId: 's', ...changes }
+  await fixture.schedules('UpdateSchedule', { schedule, updateMask: { paths: [path] } })
+}
+
+test('the first run is kept and is never early, and a preview agrees', async (t) => {
+  const { fixture } = await start(t)
+  const daily = { every: toDuration(86_400_000), anchor: 'INTERVAL_ANCHOR_START' }
+  const startTime = at(Date.parse(trialEnd))
+  const lastDay = specOf('FREQ=MONTHLY;BYMONTHDAY=31', '2040-02-29T10:00:00.123Z')
+  const cases: [spec: object, first: string][] = [
+    [monthly, '01-15T10:00:01.000'],
+    [specOf('FREQ=MONTHLY;BYMONTHDAY=15'), '01-15T10:00:01.000'],
+    [specOf('FREQ=MONTHLY;COUNT=1'), '01-15T10:00:01.000'],
+    [{ ...specOf('FREQ=DAILY;BYHOUR=19'), timeZone: 'Asia/Tokyo' }, '01-15T10:00:01.000'],
+    [{ ...lastDay, shortMonths: 'SHORT_MONTHS_LAST_DAY' }, '02-29T10:00:01.000'],
+    [specOf('FREQ=MONTHLY', '2040-01-15T23:59:59.999Z'), '01-16T00:00:00.000'],
+    // These rules lose no run, so they stay as they are. The last would move to another weekday.
+    [specOf('FREQ=MONTHLY;BYMONTHDAY=20'), '01-20T10:00:00.000'],
+    [specOf('FREQ=WEEKLY;BYHOUR=0;BYMINUTE=0', '2040-01-15T23:59:59.999Z'), '01-22T00:00:59.000'],
+    // An interval keeps the milliseconds, and a cron expression takes nothing from the start.
+    [{ intervals: [daily], startTime }, '01-15T10:00:00.123'],
+    [{ intervals: [daily], startTime, timeZone: 'Europe/Berlin' }, '01-15T10:00:00.123'],
+    [{ cron: ['0 10 * * *'], startTime }, '01-16T10:00:00.000'],
+  ]
+  for (const [index, [spec, first]] of cases.entries()) {
+    const scheduleId = `s${index}`
+    await createTestSchedule(fixture, { scheduleId, spec })
+    const { times } = await fixture.schedules<MessageOutputs['ListScheduleMatchingTimesResponse']>(
+      'ListScheduleMatchingTimes',
+      { spec, count: 1 },
+    )
+    const previewed = format(timestampMs(times[0]?.nominalTime))
+    const expected = `2040-${first}Z`
+    assert.deepEqual([await readNextTime(fixture, scheduleId), previewed], [expected, expected])
+  }
+})
+
+test('only a first run that rounding cannot save has a warning', async (t) => {
+  const { fixture } = await start(t)
+  const listWarnings = async (spec: object): Promise<string[]> => {
+    const request = { schedule: { spec, taskTemplate: template }, validateOnly: true }
+    const { warnings } = await fixture.schedules<MessageOutputs['CreateScheduleResponse']>(
+      'CreateSchedule',
+      request,
+    )
+    return warnings.map(({ code }) => code)
+  }
+  assert.deepEqual(await listWarnings(monthly), [])
+  // No whole second of the 15th is left.
+  const tooLate = specOf('FREQ=MONTHLY;BYMONTHDAY=15', '2040-01-15T23:59:59.999Z')
+  assert.deepEqual(await listWarnings(tooLate), ['TIME_FROM_START'])
+  await assert.rejects(listWarnings(specOf('FREQ=SOMETIMES')), /schedule\.spec\.rrules\[0\]/)
+})
+
+test('a rounded schedule runs, and keeps its second after its start has passed', async (t) => {
+  const { fixture, startMs } = await start(t)
+  const spec = specOf('FREQ=DAILY', format(startMs + 5_123))
+  await createTestSchedule(fixture, { spec })
+  await sendAgain(fixture, spec)
+  await passUntil(fixture, startMs + 7_000)
+  assert.equal(readTestSchedule(fixture).lastNominalMs, startMs + 6_000)
+  const tomorrow = format(startMs + 6_000 + 86_400_000)
+  await sendAgain(fixture, spec)
+  assert.equal(await readNextTime(fixture), tomorrow)
+  await update(fixture, { spec: { rrules: ['FREQ=DAILY;COUNT=5'] } }, 'spec.rrules')
+  assert.equal(await readNextTime(fixture), tomorrow)
+})
+
+test('a start that has just passed does not run', async (t) => {
+  const { fixture, startMs } = await start(t)
+  await fixture.pass(200)
+  await createTestSchedule(fixture, { spec: specOf('FREQ=DAILY', format(startMs + 123)) })
+  assert.equal(await readNextTime(fixture), format(startMs + 86_400_000))
+})
+
+test('a schedule that 0.12.0 has stored keeps its times until its start changes', async (t) => {
+  const { fixture } = await start(t)
+  await createTestSchedule(fixture, { spec: monthly })
+  const record = readTestSchedule(fixture)
+  const february = '2040-02-15T10:00:00.000Z'
+  const [outcome] = await fixture.apply({
+    ...record,
+    ...lifeOf(record),
+    type: 'DefineSchedule',
+    spec: encodeSchedule({ ...decodeSchedule(record.spec), anchorMs: Date.parse(trialEnd) }),
+    nextNominalMs: Date.parse(february),
+    expectedVersion: record.version,
+    updatesRuns: false,
+    requestHash: 0,
+    lastOccurrence: undefined,
+  })
+  assert.ok(outcome?.ok)
+  await sendAgain(fixture, monthly)
+  assert.equal(await readNextTime(fixture), february)
+  const extended = specOf('FREQ=MONTHLY', '2040-01-22T10:00:00.123Z')
+  await update(fixture, { spec: extended }, 'spec.start_time')
+  assert.equal(await readNextTime(fixture), '2040-01-22T10:00:01.000Z')
+})

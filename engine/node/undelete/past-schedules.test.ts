@@ -1,0 +1,37 @@
+// Tests how a deleted schedule is created again. A failure means that it comes back with other
+// times, so that a backfill would not recognise its earlier runs.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { RaftGroupId } from '#base/brand'
+import { at, createTestSchedule, get, start } from '#engine/api/testing/schedule-requests'
+import { passUntil, readTestSchedule } from '#engine/api/testing/zone-rules'
+import { encodeSchedule } from '#engine/shard/codec/record-codec'
+import { temporaryStore } from '#engine/testing/solo-shard'
+import { keys } from '#storage'
+import { PastSchedules } from './past-schedules.ts'
+import { RemovalLog } from './removal-log.ts'
+import { ReplayedShard } from './replayed-shard.ts'
+import { TaskSelection } from './task-selection.ts'
+
+test('a rule whose start was rounded up comes back with the same times', async (t) => {
+  const { fixture, startMs } = await start(t)
+  const spec = { rrules: ['FREQ=DAILY'], startTime: at(startMs + 5_123) }
+  await createTestSchedule(fixture, { spec })
+  await passUntil(fixture, startMs + 7_000)
+
+  const id = 1 as RaftGroupId
+  const record = readTestSchedule(fixture)
+  const store = await temporaryStore(t)
+  const batch = store.batch()
+  batch.put(keys.scheduleKey(id, record.key), Buffer.from(encodeSchedule(record)))
+  await store.write(batch)
+  const selection = new TaskSelection('default', {}, 0)
+  const log = new RemovalLog(id, fixture.shard.replica.machine, selection, () => {})
+  const shard = new ReplayedShard(id, { state: store, removed: store }, log, true)
+  const past = new PastSchedules(new Map([[id, shard]]))
+  const [candidate = assert.fail()] = past.listCandidates(new Map([[record.key, id]]))
+
+  await createTestSchedule(fixture, { ...past.buildSchedule(candidate), scheduleId: 'again' })
+  assert.deepEqual((await get(fixture, 'again')).nextTimes, (await get(fixture)).nextTimes)
+})
