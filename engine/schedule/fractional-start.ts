@@ -4,13 +4,23 @@
 
 import { compileSpec } from './evaluator.ts'
 import { type PlainSpec, SpecError, type SpecViolation } from './spec.ts'
+import { zoneOf } from './zone.ts'
 
-/** Returns whether a rule misses its first time from `startMs`, but not from the next whole second. */
+/**
+ * Returns whether a rule misses its first time from `startMs`, but not from the next whole second.
+ * The end of a day, 23:59:59.999, is not rounded, because every run would move to another day.
+ */
 export function gainsFirstRunByRounding(spec: PlainSpec, startMs: number): boolean {
   const roundedMs = Math.ceil(startMs / 1000) * 1000
-  return (spec.rrules ?? []).some(
+  const gains = (spec.rrules ?? []).some(
     (rule) => missesStart(spec, rule, startMs) && runsAtAnchor(spec, rule, roundedMs),
   )
+  return gains && localDay(spec, startMs) === localDay(spec, roundedMs)
+}
+
+function localDay({ timeZone }: PlainSpec, ms: number): number {
+  const second = Math.floor(ms / 1000)
+  return Math.floor((second + zoneOf(timeZone || 'UTC').at(second).offset) / 86_400)
 }
 
 /** Returns a warning for each rule whose first time lies a fraction of a second before its anchor. */

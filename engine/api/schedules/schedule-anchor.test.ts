@@ -48,7 +48,13 @@ test('the first run is kept and is never early, and a preview agrees', async (t)
     [specOf('FREQ=MONTHLY;COUNT=1'), '01-15T10:00:01.000'],
     [{ ...specOf('FREQ=DAILY;BYHOUR=19'), timeZone: 'Asia/Tokyo' }, '01-15T10:00:01.000'],
     [{ ...lastDay, shortMonths: 'SHORT_MONTHS_LAST_DAY' }, '02-29T10:00:01.000'],
-    [specOf('FREQ=MONTHLY', '2040-01-15T23:59:59.999Z'), '01-16T00:00:00.000'],
+    // The end of a day keeps its day of the month, in the schedule's zone.
+    [specOf('FREQ=MONTHLY', '2040-01-15T23:59:59.999Z'), '02-15T23:59:59.000'],
+    [
+      { ...specOf('FREQ=MONTHLY', '2040-01-15T14:59:59.999Z'), timeZone: 'Asia/Tokyo' },
+      '02-15T14:59:59.000',
+    ],
+    [specOf('FREQ=MONTHLY', '2040-01-15T14:59:59.999Z'), '01-15T15:00:00.000'],
     // These rules lose no run, so they stay as they are. The last would move to another weekday.
     [specOf('FREQ=MONTHLY;BYMONTHDAY=20'), '01-20T10:00:00.000'],
     [specOf('FREQ=WEEKLY;BYHOUR=0;BYMINUTE=0', '2040-01-15T23:59:59.999Z'), '01-22T00:00:59.000'],
