@@ -123,7 +123,7 @@ export async function checkUninherited(job: ScheduledJob, id: string, when: When
   const own = stored?.task.worker?.handler === job.name ? stored : undefined
   if (lacksOverlap && own?.overlap !== 'SKIP') throw invalidArgument('overlap', description)
   if (lacksCatchup && own?.catchup.mode !== 'ONCE') throw invalidArgument('catchup', description)
-  if (lacksZone && (own === undefined || (own.timeZone || 'UTC') !== 'UTC')) {
+  if (lacksZone && (own === undefined || !followsUtc(own))) {
     // Inheriting the zone would move the runs of every schedule that a program writes again.
     throw invalidArgument('timeZone', `${description}, as '${timeZone}' or 'UTC'`)
   }
@@ -139,6 +139,15 @@ function dependsOnZone({ cron, every, calendars = [], endTime }: When): boolean 
   if (calendars.length > 0 || endsOnDate) return true
   if (every === undefined) return ![cron ?? ''].flat().every((one) => zonelessCron.test(one))
   return parseDurationOption(every, 'every') % dayMs === 0
+}
+
+/** A schedule whose times are the same in every zone has not chosen one, although it shows UTC. */
+function followsUtc({ timeZone, cron, intervals, rrules, calendars, endTime }: Schedule): boolean {
+  const hasLocalTimes =
+    !cron.every((one) => zonelessCron.test(one)) ||
+    intervals.some(({ everyMs }) => everyMs % dayMs === 0)
+  const hasDates = rrules.length > 0 || calendars.length > 0 || endTime !== undefined
+  return (timeZone || 'UTC') === 'UTC' && (hasLocalTimes || hasDates)
 }
 
 function findSchedule(job: ScheduledJob, id: string): Promise<Schedule | undefined> {

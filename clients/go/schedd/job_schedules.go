@@ -238,6 +238,16 @@ func findScheduledHandler(schedule *Schedule) string {
 // each zone's offset is a multiple of 15 minutes.
 var zonelessCron = regexp.MustCompile(`^(\*(/(1|3|5|15))? \* \* \* \*(\n|$))+$`)
 
+// followsUTC is false for times that are the same in every zone. Their schedule has not chosen a
+// zone, although it shows UTC.
+func followsUTC(spec ScheduleSpec) bool {
+	isLocal := func(cron string) bool { return !zonelessCron.MatchString(cron) }
+	isWholeDays := func(one Interval) bool { return one.Every%(24*time.Hour) == 0 }
+	hasLocalTimes := slices.ContainsFunc(spec.Cron, isLocal) || slices.ContainsFunc(spec.Intervals, isWholeDays)
+	hasDates := len(spec.RRules) > 0 || len(spec.Calendars) > 0 || !spec.EndTime.IsZero()
+	return cmp.Or(spec.TimeZone, "UTC") == "UTC" && (hasLocalTimes || hasDates)
+}
+
 // checkUninherited refuses a when that leaves out an option of the job's declared schedule, which
 // the caller may expect it to inherit. It passes if the stored schedule has its default
 // already, since a program may repeat the call at each start.
@@ -261,7 +271,7 @@ func (d *Definition[In, Out]) checkUninherited(ctx context.Context, client *Clie
 		return err
 	}
 	isNew := err != nil || findScheduledHandler(stored) != d.name
-	if lacksZone && (isNew || cmp.Or(stored.Spec.TimeZone, "UTC") != "UTC") {
+	if lacksZone && (isNew || !followsUTC(stored.Spec)) {
 		// Inheriting the zone would move the runs of every schedule that a program writes again.
 		return invalid("When.TimeZone", fmt.Sprintf(`%s, as %q or "UTC"`, why, zone))
 	}

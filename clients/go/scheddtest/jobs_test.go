@@ -426,6 +426,9 @@ func zonelessSchedules(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Appl
 		t.Fatal(err)
 	}
 	defer job.Unschedule(ctx, client, "zoneless")
+	if _, err := job.Schedule(ctx, client, "zoneless", schedd.When{Cron: "0 9 * * *"}, 1); !errors.Is(err, schedd.ErrInvalidArgument) {
+		t.Errorf("the schedule's first local time was not refused: %v", err)
+	}
 	changed, err := job.UpdateSchedule(ctx, client, "zoneless", schedd.ScheduleChanges[int]{Input: new(2)})
 	if err != nil {
 		t.Fatal(err)

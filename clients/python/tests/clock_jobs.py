@@ -84,6 +84,9 @@ class JobsTest(unittest.TestCase):
             lax.schedule("of-lax", {**skip, "cron": ["*/5 * * * *", "*/10 * * * *"]})
         lax.schedule("of-lax", {**skip, "cron": "*/5 * * * *"})
         lax.schedule("of-lax", {"every": "36h"})
+        with self.assertRaisesRegex(SchedulerError, "time_zone: .*Asia/Tokyo"):
+            lax.schedule("of-lax", {"cron": "@yearly"})
+        lax.schedule("of-lax", {"cron": "@yearly", "time_zone": "UTC"})
         # The stored schedule is in UTC, so a call without a zone leaves its zone alone.
         lax.schedule("of-lax", {"cron": "@yearly"})
         lax.schedule("of-lax", {"cron": "@yearly", "time_zone": "Asia/Tokyo"})

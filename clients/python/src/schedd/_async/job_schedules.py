@@ -10,6 +10,7 @@ from datetime import datetime
 from schedd._async.schedules import AsyncSchedules
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import ScheduleFields
+from schedd._jobs.options import find_chosen_zone
 from schedd._jobs.strictness import Strictness
 from schedd._retries import escape_id
 from schedd.models import Schedule
@@ -53,7 +54,7 @@ class AsyncJobSchedules:
             kept = {
                 "overlap_policy": stored.overlap_policy,
                 "catchup": stored.catchup.mode if stored.catchup else "ONCE",
-                "time_zone": (stored.spec and stored.spec.time_zone) or "UTC",
+                "time_zone": find_chosen_zone(stored.spec),
             }
         for name, (default, why) in left_out.items():
             if kept.get(name) != default:

@@ -189,6 +189,17 @@ def depends_on_zone(when: Mapping[str, Any]) -> bool:
     return not _parse_durations(when)["every"] % timedelta(days=1)
 
 
+def find_chosen_zone(spec: models.ScheduleSpec | None) -> str:
+    """Returns a stored schedule's zone, or nothing if its times are the same in every zone."""
+    if spec is None:
+        return ""
+    has_local_times = not all(_ZONELESS_CRON.fullmatch(one) for one in spec.cron) or any(
+        one.every and not one.every % timedelta(days=1) for one in spec.intervals
+    )
+    has_dates = spec.rrules or spec.calendars or spec.end_time
+    return (spec.time_zone or "UTC") if has_local_times or has_dates else ""
+
+
 def _convert_monthly(monthly: object, short_months: object) -> dict[str, Any]:
     if not isinstance(monthly, Monthly):
         raise invalid_argument("monthly", 'give Monthly(day=1, at="09:00")')

@@ -11,6 +11,7 @@ from datetime import datetime
 from schedd._sync.schedules import Schedules
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import ScheduleFields
+from schedd._jobs.options import find_chosen_zone
 from schedd._jobs.strictness import Strictness
 from schedd._retries import escape_id
 from schedd.models import Schedule
@@ -54,7 +55,7 @@ class JobSchedules:
             kept = {
                 "overlap_policy": stored.overlap_policy,
                 "catchup": stored.catchup.mode if stored.catchup else "ONCE",
-                "time_zone": (stored.spec and stored.spec.time_zone) or "UTC",
+                "time_zone": find_chosen_zone(stored.spec),
             }
         for name, (default, why) in left_out.items():
             if kept.get(name) != default:
