@@ -8,6 +8,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
 import { freePorts } from '#engine/kernel/free-ports'
 import { until } from '#engine/testing/solo-raft-group'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
@@ -58,6 +59,6 @@ test('a start that is refused closes all that it opened', async (t) => {
   await assert.rejects(startNode(config), /EADDRINUSE|in use/)
   await once(taken.close(), 'close')
   // The webhook thread reports its stop just before it exits; until then it pipes to stdout.
-  await until(() => listOpenResources().at(0) === before.at(0))
-  assert.deepEqual(listOpenResources(), before)
+  // A background call that was waiting for a leader also ends its pause of up to 200 ms.
+  await until(() => isDeepStrictEqual(listOpenResources(), before))
 })
