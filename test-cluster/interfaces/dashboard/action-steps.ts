@@ -167,8 +167,9 @@ async function backfill({ page, client, namespace, receiver }: SharedDashboard):
   await client.createSchedule({ scheduleId: 'bill', cron: '0 0 1 * *', task })
   await page.goto(`/#/${namespace}/schedules/bill`)
   const send = async (From: string, Until: string): Promise<void> => {
-    if (!(await button(page, 'Backfill …').isVisible()))
-      await page.getByText('More', { exact: true }).click()
+    // After a success the menu closes by itself, but only with the next frame.
+    await page.keyboard.press('Escape')
+    await page.getByText('More', { exact: true }).click()
     await press(page, 'Backfill …')
     await form.getByLabel('From').fill(From)
     await form.getByLabel('Until').fill(Until)

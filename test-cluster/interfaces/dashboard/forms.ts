@@ -1,5 +1,6 @@
 // Helpers for browser tests that fill in a dialog and read the schedctl command that it shows.
 
+import assert from 'node:assert/strict'
 import type { Locator, Page } from 'playwright-core'
 
 /** Maps labels to values. A checkbox takes a boolean, and a select takes an option's value. */
@@ -59,4 +60,26 @@ export async function saveDespiteWarnings(page: Page): Promise<void> {
   const warning = page.getByText('Press the button again')
   await warning.or(page.locator('body:not(:has(dialog))')).waitFor()
   if (await warning.isVisible()) await press(page, 'Save')
+}
+
+/**
+ * Answers the next change only when its operation has ended. A form waits three seconds for that,
+ * so on a slow machine its refusal would appear as a notice instead.
+ */
+export async function answerWhenEnded(page: Page): Promise<void> {
+  type Answer = { operation?: { operationId: string; endTime?: string } }
+  let isUsed = false
+  await page.route(/\/v1\//, async (route) => {
+    if (isUsed || !route.request().postData()?.includes('requestId')) return await route.fallback()
+    isUsed = true
+    const response = await route.fetch()
+    let json = (await response.json()) as Answer
+    while (json.operation !== undefined && json.operation.endTime === undefined) {
+      const url = new URL(`/v1/operations/${json.operation.operationId}:wait`, response.url()).href
+      const polled = await route.fetch({ url, method: 'GET', postData: '' })
+      assert.ok(polled.ok(), await polled.text())
+      json = { ...json, ...((await polled.json()) as Answer) }
+    }
+    await route.fulfill({ response, json })
+  })
 }

@@ -135,6 +135,8 @@ async function compensatedJob({ page, client }: DashboardFixture): Promise<void>
   await form.waitFor({ state: 'hidden' })
   assert.equal((await client.getTask('refunded')).redriveCount, 1)
   await client.waitTask('refunded')
+  // A list that was read while the job ran may still be on its way, and would remove the row.
+  await page.reload()
   await page.getByRole('button', { name: 'Retry refunded' }).click()
   await form.getByText(/^Refused: .*refunded is not run again/).waitFor()
   assert.equal((await client.getTask('refunded')).redriveCount, 1)

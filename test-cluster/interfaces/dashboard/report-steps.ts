@@ -9,6 +9,9 @@ import { awaitAlert } from './forms.ts'
 import { checkPage, type DashboardFixture, saveScreenshots } from './support.ts'
 import { browserSettings, closeAfterTest, openTab } from './tab.ts'
 
+/** An hour in Kolkata that does not come while the steps run. 09:00 there is 03:30 UTC. */
+const quietHour = new Date().getUTCHours() < 12 ? '23' : '09'
+
 export const reportSteps = {
   'pauses and backups are events, and the audit log has their outcomes': clusterEvents,
   'a location for backups that cannot be read is not called missing': unreadableBackups,
@@ -109,7 +112,7 @@ async function emptyPages({ page, client, receiver }: DashboardFixture): Promise
 
 async function predecessor({ page, client, receiver }: DashboardFixture): Promise<void> {
   const scheduleId = 'morning'
-  const timing = { cron: '0 9 * * *', timeZone: 'Asia/Kolkata' }
+  const timing = { cron: `0 ${Number(quietHour)} * * *`, timeZone: 'Asia/Kolkata' }
   const schedule = { scheduleId, ...timing, task: { webhook: receiver.url } }
   await client.createSchedule(schedule)
   const { task } = await client.call('TriggerSchedule', { scheduleId })
@@ -151,7 +154,7 @@ async function phoneInKolkata({ t, browser, cluster }: DashboardFixture): Promis
 
   await page.goto('/#/default/schedules?view=calendar')
   await page
-    .getByRole('button', { name: / 09:00: 1 run$/ })
+    .getByRole('button', { name: new RegExp(` ${quietHour}:00: 1 run$`) })
     .last()
     .tap()
   await page.getByRole('link', { name: 'morning' }).waitFor()

@@ -18,6 +18,7 @@ import {
   commandsByField,
 } from './commands.ts'
 import {
+  answerWhenEnded,
   awaitAlert,
   button,
   readShownCommand,
@@ -331,6 +332,7 @@ async function backups({ page }: Setting): Promise<void> {
   // The operation fails until the folder exists, and then the same input must start a new one.
   const folder = join(createScratchFolder(), 'missing', 'backups')
   await form.getByLabel('Location').fill(folder)
+  await answerWhenEnded(page)
   await button(form, 'Back up').click()
   await awaitAlert(form, /missing/)
   mkdirSync(folder, { recursive: true })

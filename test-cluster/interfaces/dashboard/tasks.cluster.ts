@@ -10,7 +10,7 @@ import type { Locator } from 'playwright-core'
 import { application, job, NonRetryableError, RetryAfter, Snooze } from '#sdk'
 import { startReceiver } from '#test-cluster/rig/receiver/receiver'
 import { filterSteps } from './filter-steps.ts'
-import { awaitAlert, press } from './forms.ts'
+import { answerWhenEnded, awaitAlert, press } from './forms.ts'
 import {
   assertAccessible,
   awaitRendered,
@@ -493,6 +493,7 @@ async function lateTask({ page, client, namespace }: SharedDashboard): Promise<v
   await run.waitFor()
   // A new task would be left alone, so let an old one enter the filter.
   await client.updateTask('t-0', { queue: 'default' })
+  await answerWhenEnded(page)
   await run.click()
   const refusal = '4501 would be changed, more than the bound (4500)'
   await awaitAlert(page, refusal)
