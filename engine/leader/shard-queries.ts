@@ -104,9 +104,7 @@ export class ShardQueries {
     this.#gate = gate
     this.#reasons = reasons
     this.#retainedScan = bounds && new RetainedScan(bounds, replica.endedRuns)
-    this.#dueCounter = new DueCounter(clock.forCallers ?? clock, () =>
-      replica.background.beginScan(),
-    )
+    this.#dueCounter = new DueCounter(clock.forCallers ?? clock, replica.background)
     this.#conditionReader = new ConditionReader(clock, this.#dueCounter)
     this.#forecaster = new ShardForecaster(options)
     this.#scheduleIndex = new ScheduleIndex(clock.forCallers ?? clock)

@@ -4,7 +4,7 @@
 // can hold millions of removals, so a scan rests in a peak unless a caller needs its result.
 
 import type { Clock } from '#base/clock'
-import type { ScanRest } from '#engine/kernel/load/scan-budget'
+import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { qualifyQueue, type TaskRecord, timerKinds } from '#machine'
 import { keys, scannedRowMs, visitDueEntries } from '#storage'
 import { isLoadingTimers } from '../due-index-loader.ts'
@@ -13,19 +13,26 @@ import type { TaskSource } from './task-scan.ts'
 
 /** One read is decoded in one turn of the event loop. This is a few thousand timers. */
 const bytesPerRead = 64 << 10
+/**
+ * A read of this size takes about a millisecond, and waits for a slice. All shards are counted at
+ * once, and in a peak their reads would otherwise fill the same turns and hold up calls.
+ */
+const slicedBytesMin = 16 << 10
 const fireKind = timerKinds.indexOf('FIRE')
+
+type Pacing = Pick<BackgroundScheduler, 'beginScan' | 'nextUrgentSlice'>
 
 export class DueCounter {
   readonly #clock: Clock
   #scanning: Promise<void> | undefined
-  readonly #beginScan: (() => ScanRest) | undefined
+  readonly #pacing: Pacing | undefined
   /** The callers that cannot do with an incomplete count. */
   #callerCount = 0
   #endRest: (() => void) | undefined
 
-  constructor(clock: Clock, beginScan?: () => ScanRest) {
+  constructor(clock: Clock, pacing?: Pacing) {
     this.#clock = clock
-    this.#beginScan = beginScan
+    this.#pacing = pacing
   }
 
   /**
@@ -116,9 +123,11 @@ export class DueCounter {
     const isLoading = machine.loadedUntilMs === 0 || machine.paging.timers.isLoadingBacklog
     const priority = isLoading ? 'scan' : 'urgent'
     const range = { ...keys.dueRange(group, span), bytesPerRead, priority } as const
-    const rest = this.#beginScan?.()
+    const rest = this.#pacing?.beginScan()
     try {
       for await (const rows of view.scan(range)) {
+        const byteCount = rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
+        if (byteCount >= slicedBytesMin) await this.#pacing?.nextUrgentSlice()
         for (const row of rows) visitDueEntries(row, collect)
         if (batch.length >= timersPerSearch) await countBatch()
         if (this.#callerCount === 0) await this.#awaitRest(rest?.(rows.length * scannedRowMs))

@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
-import { soloRaftGroup } from '#engine/testing/solo-raft-group'
+import { nextTurn, soloRaftGroup } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import {
   type Command,
@@ -414,13 +414,41 @@ test('PEAK-7: a count of due tasks rests only if no caller needs all of it', asy
   await shard.replica.flush()
   const resting = Promise.withResolvers<string>()
   const restForEver = () => new Promise<void>(() => resting.resolve('resting'))
-  const counter = new DueCounter(shard.clock, () => restForEver)
+  const counter = new DueCounter(shard.clock, {
+    beginScan: () => restForEver,
+    nextUrgentSlice: nextTurn,
+  })
   await counter.catchUp(sourceOf(shard))
   shard.replica.machine.dueCounts.clear()
   const limited = counter.catchUpWithin(sourceOf(shard), 60_000)
   assert.equal(await Promise.race([limited, resting.promise]), 'resting')
   await counter.catchUp(sourceOf(shard))
   assert.equal(await limited, true)
+})
+
+test('PEAK-3: a count of many due tasks takes slices, and one of few does not', async (t) => {
+  const shard = await startSoloShard(t)
+  const { machine, background } = shard.replica
+  const slices = t.mock.method(background, 'nextUrgentSlice')
+  const definition = { ...anyDefinition, fireAtMs: startMs }
+  await write(shard, [{ type: 'AdvanceClock', clockMs: startMs + 1, sparesSessions: false }])
+  const addAndCount = async (from: number, count: number): Promise<number | undefined> => {
+    const keyOf = (at: number): string => `shop/invoice-number-${from + at}`
+    const create = (at: number): Command => {
+      return { type: 'CreateTask', key: keyOf(at), definition, requestHash: 0 }
+    }
+    await write(
+      shard,
+      Array.from({ length: count }, (_, at) => create(at)),
+    )
+    await shard.replica.flush()
+    machine.dueCounts.clear()
+    await new DueCounter(shard.clock, background).catchUp(sourceOf(shard))
+    return [...machine.dueCounts.readAll().values()][0]?.pending
+  }
+  assert.deepEqual([await addAndCount(0, 10), slices.mock.callCount()], [10, 0])
+  assert.equal(await addAndCount(10, 1_000), 1_010)
+  assert.ok(slices.mock.callCount() > 0)
 })
 
 test('few tasks among many are counted by creation time, and sorted by it', async (t) => {
