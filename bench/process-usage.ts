@@ -74,7 +74,7 @@ export function readMainThreadTimes(pid: number): { runningMs: number; queuedMs:
 
 function classifyThread(isMain: boolean, name: string): keyof CpuUsage {
   if (isMain) return 'mainMs'
-  if (name === 'V8Worker' || name.startsWith('DelayedTask')) return 'v8Ms'
+  if (name === 'node-V8Worker' || name.startsWith('DelayedTask')) return 'v8Ms'
   return name === 'libuv-worker' ? 'poolMs' : 'otherMs'
 }
 
