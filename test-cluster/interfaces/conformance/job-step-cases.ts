@@ -144,13 +144,14 @@ export const stepCases: Readonly<Record<string, (scene: StepCaseContext) => Prom
   },
 
   async 'each step has the whole timeout'(scene) {
-    const actions = Array.from({ length: 12 }, () => run('a', { millis: 400 }))
-    assert.match(await play(scene, actions, { attemptTimeoutMs: 4_000 }), /a@1$/)
+    const actions = Array.from({ length: 12 }, () => run('a', { millis: 800 }))
+    assert.match(await play(scene, actions, { attemptTimeoutMs: 8_000 }), /a@1$/)
   },
 
   async 'the list of steps names the one that has timed out'(scene) {
-    const limits = { attemptTimeoutMs: 3_000, retry: { maxAttempts: 1 } }
-    await start(scene, [run('a'), run('b', { millis: 7_000 })], limits)
+    // The step must be reported before the timeout, and listed between the timeout and its end.
+    const limits = { attemptTimeoutMs: 8_000, retry: { maxAttempts: 1 } }
+    await start(scene, [run('a'), run('b', { millis: 16_000 })], limits)
     await eventually('the step is listed', async () => {
       const steps = await scene.admin.getTaskSteps(scene.unique)
       const states = steps.map(({ name, state }) => `${name} ${state}`).join(', ')
