@@ -237,8 +237,11 @@ func TestWaitsBehindSemaphore(t *testing.T) {
 	handle := must(review.Enqueue(t.Context(), app.Client, none{}))
 	read := func() *schedd.Task { return must(app.Client.Tasks.Get(t.Context(), handle.ID)) }
 	catchUp(t, cluster, func() bool { return read().Snoozed })
-	cluster.Advance(time.Hour + 10*time.Second)
-	catchUp(t, cluster, func() bool { return !read().EndTime.IsZero() })
+	// If a stall has ended the first pass early, the remaining waits begin an hour later.
+	catchUp(t, cluster, func() bool {
+		cluster.Advance(time.Hour + 10*time.Second)
+		return !read().EndTime.IsZero()
+	})
 	expect(t, must(handle.Result(t.Context())), "3")
 }
 
@@ -279,5 +282,6 @@ func TestCancelledLoserReachesItsWait(t *testing.T) {
 	handle := must(payout.Enqueue(t.Context(), app.Client, none{}))
 	catchUp(t, cluster, func() bool { return read(handle.ID).Snoozed })
 	cluster.Advance(time.Hour + time.Second)
-	expect(t, read(handle.ID).EndTime.IsZero(), "false")
+	catchUp(t, cluster, func() bool { return !read(handle.ID).EndTime.IsZero() })
+	expect(t, must(handle.Result(t.Context())), "paid")
 }
