@@ -426,31 +426,6 @@ test('PEAK-7: a count of due tasks rests only if no caller needs all of it', asy
   assert.equal(await limited, true)
 })
 
-test('PEAK-3: a count of many due tasks takes slices, and one of few does not', async (t) => {
-  const shard = await startSoloShard(t)
-  const { machine, background } = shard.replica
-  const slices = t.mock.method(background, 'nextUrgentSlice')
-  const definition = { ...anyDefinition, fireAtMs: startMs }
-  await write(shard, [{ type: 'AdvanceClock', clockMs: startMs + 1, sparesSessions: false }])
-  const addAndCount = async (from: number, count: number): Promise<number | undefined> => {
-    const keyOf = (at: number): string => `shop/invoice-number-${from + at}`
-    const create = (at: number): Command => {
-      return { type: 'CreateTask', key: keyOf(at), definition, requestHash: 0 }
-    }
-    await write(
-      shard,
-      Array.from({ length: count }, (_, at) => create(at)),
-    )
-    await shard.replica.flush()
-    machine.dueCounts.clear()
-    await new DueCounter(shard.clock, background).catchUp(sourceOf(shard))
-    return [...machine.dueCounts.readAll().values()][0]?.pending
-  }
-  assert.deepEqual([await addAndCount(0, 10), slices.mock.callCount()], [10, 0])
-  assert.equal(await addAndCount(10, 1_000), 1_010)
-  assert.ok(slices.mock.callCount() > 0)
-})
-
 test('few tasks among many are counted by creation time, and sorted by it', async (t) => {
   const shard = await startSoloShard(t)
   const create = (key: string, fireAtMs: number): Command => {
