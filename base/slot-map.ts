@@ -3,7 +3,7 @@
 // values count as alive until the next full collection, so they are promoted too. Here the table
 // holds only slot numbers, and a slot is cleared when its entry is deleted. Slots are reused, so
 // there are as many as the peak number of entries. Measured with ten live entries: 3 instead of 121
-// bytes per entry are promoted.
+// bytes per entry are promoted. Unlike a Map's, an iteration may miss entries that are added later.
 
 export class SlotMap<K, V extends {}> {
   #slots = new Map<K, number>()
@@ -40,6 +40,8 @@ export class SlotMap<K, V extends {}> {
     const slot = this.#slots.get(key)
     if (slot === undefined) return false
     this.#slots.delete(key)
+    // A promoted Map builds each new table in the old generation, so an empty one starts afresh.
+    if (this.#slots.size === 0) this.#slots = new Map()
     this.#values[slot] = undefined
     this.#free.push(slot)
     return true

@@ -1,6 +1,7 @@
 // Charges the tasks in a shard's lanes to their memory accounts, and chooses the tasks to evict
 // when an account must shrink.
 
+import { defined } from '#base/assert'
 import { noId, setElement } from '#base/compact/columns'
 import type { MemoryAccount, TaskAccounts } from '#machine'
 import type { LaneStorage, Share } from './fair-queue.ts'
@@ -9,67 +10,50 @@ import { queueOfOrigin } from './origin.ts'
 export class LaneMemory {
   readonly #accounts: TaskAccounts
   readonly #byId: (MemoryAccount | undefined)[] = []
-  /**
-   * A taken task keeps its account, although its record may name another lane. Older versions
-   * stored jobs' timers without their priority, and a reload would find that account empty forever.
-   */
-  readonly #byMovingKey = new Map<string, MemoryAccount>()
 
   constructor(accounts: TaskAccounts) {
     this.#accounts = accounts
   }
 
-  get movingCount(): number {
-    return this.#byMovingKey.size
+  /** Charges a task that enters the lanes, and returns its account. */
+  charge(lane: number, share: Share): MemoryAccount {
+    const { exempt, budgeted } = this.#accounts
+    const queue = queueOfOrigin(share.origin)
+    // A reload could not find a task whose queue is unknown.
+    const isExempt = share.isOrdered || queue === ''
+    const account = (isExempt ? exempt : budgeted).find(queue, lane, share.key)
+    account.count += 1
+    return account
   }
 
-  /** Charges a task that enters a lane, unless it has only moved. */
-  charge(id: number, key: string, lane: number, share: Share): void {
-    let account = this.#byMovingKey.size === 0 ? undefined : this.#byMovingKey.get(key)
-    if (account === undefined) {
-      const { exempt, budgeted } = this.#accounts
-      const queue = queueOfOrigin(share.origin)
-      // A reload could not find a task whose queue is unknown.
-      const isExempt = share.isOrdered || queue === ''
-      account = (isExempt ? exempt : budgeted).find(queue, lane, share.key)
-      account.count += 1
-    } else this.#byMovingKey.delete(key)
+  refund(account: MemoryAccount): void {
+    account.count -= 1
+  }
+
+  /** Notes the account of a task that has got an id, which lets `evict` find the task. */
+  attach(id: number, account: MemoryAccount): void {
     setElement(this.#byId, id, account)
   }
 
-  /** Keeps the account of a task that gives up its id, until `charge` or `refundMoving`. */
-  beginMove(id: number, key: string): void {
-    const account = this.#byId[id]
-    if (account !== undefined) this.#byMovingKey.set(key, account)
+  /** Returns the account of a task that gives up its id. The task stays charged. */
+  detach(id: number): MemoryAccount {
+    const account = defined(this.#byId[id], 'a task in a lane has an account')
     this.#byId[id] = undefined
-  }
-
-  refund(id: number): void {
-    const account = this.#byId[id]
-    if (account !== undefined) account.count -= 1
-    this.#byId[id] = undefined
-  }
-
-  refundMoving(key: string): void {
-    const account = this.#byMovingKey.get(key)
-    if (account !== undefined) account.count -= 1
-    this.#byMovingKey.delete(key)
+    return account
   }
 
   /**
-   * Handles a further timer of a queued task. If the task has changed its queue or got an ordering
-   * key, it may have been charged by its stale timer. A reload of that account would not find it,
-   * so it must never be evicted (BACKLOG-4).
+   * Returns the account of a queued task for which a further timer was found. If the task has
+   * changed its queue or got an ordering key, it may have been charged by its stale timer. A reload
+   * of that account would not find it, so it must never be evicted (BACKLOG-4).
    */
-  reconcile(id: number, key: string, { origin, isOrdered }: Share): void {
+  reconcile(account: MemoryAccount, { origin, isOrdered }: Share): MemoryAccount {
     const queue = queueOfOrigin(origin)
-    const account = this.#byId[id] ?? this.#byMovingKey.get(key)
-    if (account === undefined || (account.queue === queue && !isOrdered)) return
+    if (account.queue === queue && !isOrdered) return account
     const exempt = this.#accounts.exempt.find(queue, account.lane, undefined)
     account.count -= 1
     exempt.count += 1
-    if (id === noId) this.#byMovingKey.set(key, exempt)
-    else this.#byId[id] = exempt
+    return exempt
   }
 
   /** Calls `remove` for up to the given number of each account's tasks, the last of a key first. */

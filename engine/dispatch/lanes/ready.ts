@@ -14,7 +14,8 @@
 import { assert, defined } from '#base/assert'
 import { noId, NumberColumn } from '#base/compact/columns'
 import { KeyTable } from '#base/compact/key-table'
-import { type RecordLoader, type RecordType, TaskAccounts } from '#machine'
+import { SlotMap } from '#base/slot-map'
+import { type MemoryAccount, type RecordLoader, type RecordType, TaskAccounts } from '#machine'
 import { FairQueue, type KeyTasks, LaneStorage, noShare, type Share } from './fair-queue.ts'
 import { LaneMemory } from './lane-memory.ts'
 import { type Origin, queueOfOrigin } from './origin.ts'
@@ -29,6 +30,17 @@ export interface QueuePosition {
   readonly isFirst?: boolean
 }
 
+interface Taken {
+  /** The wait list that the key had been released from, or ''. */
+  readonly releasedFrom: string
+  /**
+   * A task keeps its account while it moves, although its record may name another lane. Older
+   * versions stored jobs' timers without their priority, and a reload would find that account
+   * empty for ever.
+   */
+  account: MemoryAccount
+}
+
 /** When the first record of a lane is on disk, this many are loaded. */
 const recordsPerLoad = 128
 /** The keys that `promote` has moved take turns like a queue of their own. */
@@ -41,8 +53,7 @@ export class ReadyLanes {
   /** The number of ready keys. */
   size = 0
   readonly #lanes = new Lanes('', this.storage)
-  /** The taken keys, each with the wait list that it had been released from, or ''. */
-  readonly #taken = new Map<string, string>()
+  readonly #taken = new SlotMap<string, Taken>()
   readonly #waitLists = new Map<string, Lanes>()
   readonly #namesByType: Partial<Record<WaitListType, Set<string>>> = {}
   /** The `readyLane` of each parked key. */
@@ -71,8 +82,18 @@ export class ReadyLanes {
   /** Adds a key to a ready lane, unless it is already ready, taken or parked. */
   add(key: string, lane: number, share: Share = noShare, isFirst = false): void {
     if (this.has(key)) return this.reconcile(key, share)
+    this.#addReady(key, this.memory.charge(lane, share), lane, share, isFirst)
+  }
+
+  #addReady(
+    key: string,
+    account: MemoryAccount,
+    lane: number,
+    share: Share,
+    isFirst = false,
+  ): void {
     const id = this.ids.add(key)
-    this.memory.charge(id, key, lane, share)
+    this.memory.attach(id, account)
     this.#lanes.queue(lane).add(id, share, isFirst)
     this.#countReady(share.origin, 1)
   }
@@ -87,7 +108,11 @@ export class ReadyLanes {
 
   /** Must be called when a further timer is found for a key that is queued. */
   reconcile(key: string, share: Share): void {
-    this.memory.reconcile(this.ids.find(key), key, share)
+    const { memory } = this
+    const id = this.ids.find(key)
+    if (id !== noId) return memory.attach(id, memory.reconcile(memory.detach(id), share))
+    const taken = this.#taken.get(key)
+    if (taken !== undefined) taken.account = memory.reconcile(taken.account, share)
   }
 
   /** The non-empty lanes, most urgent first, of a wait list or of the ready keys. */
@@ -135,28 +160,39 @@ export class ReadyLanes {
     const id = this.#lanes.queue(lane).takeTurn()
     if (id === noId) return undefined
     const key = this.ids.keyOf(id)
-    this.#taken.set(key, findReleaser(this.#remove(id, key)))
+    const account = this.memory.detach(id)
+    this.#taken.set(key, { releasedFrom: findReleaser(this.#remove(id)), account })
     return key
   }
 
   /** Clears a key's taken mark, and returns whether it had one. */
   clearTaken(key: string): boolean {
-    this.memory.refundMoving(key)
-    return this.#taken.delete(key)
+    const taken = this.#unmarkTaken(key)
+    if (taken !== undefined) this.memory.refund(taken.account)
+    return taken !== undefined
+  }
+
+  #unmarkTaken(key: string): Taken | undefined {
+    const taken = this.#taken.get(key)
+    if (taken !== undefined) this.#taken.delete(key)
+    return taken
   }
 
   /** Puts a taken key back at the front of its lane. */
   putBack(key: string, lane: number, share: Share = noShare): void {
-    this.#taken.delete(key)
-    this.add(key, lane, share, true)
+    const taken = this.#unmarkTaken(key)
+    if (taken === undefined) this.add(key, lane, share, true)
+    else this.#addReady(key, taken.account, lane, share, true)
   }
 
   /** Lets a ready key without a fairness key pass the others of its lane. */
   promote(key: string, lane: number): void {
     const place = this.#placeOf(key)
     if (place?.name !== '' || place.flow.lane.waitList !== '' || findReleaser(place) !== '') return
-    this.#remove(this.ids.find(key), key)
-    this.add(key, lane, promotedShare)
+    const id = this.ids.find(key)
+    const account = this.memory.detach(id)
+    this.#remove(id)
+    this.#addReady(key, account, lane, promotedShare)
   }
 
   /** Moves a ready key ahead of the others with its fairness key, if it may pass their first. */
@@ -170,7 +206,7 @@ export class ReadyLanes {
 
   /** Returns the wait list from which a taken key had been released, or ''. */
   releasedFrom(key: string): string {
-    return this.#taken.get(key) ?? ''
+    return this.#taken.get(key)?.releasedFrom ?? ''
   }
 
   wasReleased(key: string): boolean {
@@ -178,12 +214,25 @@ export class ReadyLanes {
   }
 
   /** Moves a taken key to the wait list `name`. */
-  park(key: string, name: string, { lane, share, readyLane = lane, isFirst }: QueuePosition): void {
-    const from = this.releasedFrom(key)
-    if (!this.#taken.delete(key)) {
-      this.#strayKey = key
-      this.leave(key)
-    }
+  park(key: string, name: string, position: QueuePosition): void {
+    const taken = this.#unmarkTaken(key)
+    if (taken !== undefined) return this.#addToWaitList(key, taken, name, position)
+    this.#strayKey = key
+    this.leave(key)
+    this.addParked(key, name, position)
+  }
+
+  /** Puts a key that is not queued yet directly on a wait list. */
+  addParked(key: string, name: string, position: QueuePosition): void {
+    const { lane, share, readyLane = lane } = position
+    if (this.has(key)) return this.reconcile(key, share)
+    const account = this.memory.charge(readyLane, share)
+    this.#addToWaitList(key, { releasedFrom: '', account }, name, position)
+  }
+
+  #addToWaitList(key: string, taken: Taken, name: string, position: QueuePosition): void {
+    const { releasedFrom: from, account } = taken
+    const { lane, share, readyLane = lane, isFirst } = position
     this.#parkedCount += 1
     let waitList = this.#waitLists.get(name)
     if (waitList === undefined) {
@@ -197,17 +246,10 @@ export class ReadyLanes {
     // Jobs take their turns in their lines.
     const parkedAs = atWork ? { ...noShare, origin } : share
     const id = this.ids.add(key)
-    this.memory.charge(id, key, readyLane, share)
+    this.memory.attach(id, account)
     // A key that returns to the same wait list has waited longest, so it goes first.
     waitList.queue(lane).add(id, parkedAs, isFirst || from === name)
     this.#readyLanes.set(id, readyLane)
-  }
-
-  /** Puts a key that is not queued yet directly on a wait list. */
-  addParked(key: string, name: string, position: QueuePosition): void {
-    if (this.has(key)) return this.reconcile(key, position.share)
-    this.#taken.set(key, '')
-    this.park(key, name, position)
   }
 
   /** The wait list that holds a key, if any. */
@@ -254,7 +296,7 @@ export class ReadyLanes {
     for (let released = 0; released < limit; released += 1) {
       const id = this.#waitLists.get(waitList)?.queue(lane).takeTurn() ?? noId
       if (id === noId) return released
-      this.releaseKey(this.ids.keyOf(id))
+      this.#releaseId(id, this.ids.keyOf(id), waitList)
     }
     return limit
   }
@@ -263,19 +305,25 @@ export class ReadyLanes {
   releaseKey(key: string): void {
     const id = this.ids.find(key)
     const waitList = this.storage.places[id]?.flow.lane.waitList
-    if (!waitList) return
+    if (waitList) this.#releaseId(id, key, waitList)
+  }
+
+  #releaseId(id: number, key: string, waitList: string): void {
     const readyLane = this.#readyLanes.get(id)
-    const { name, weight, flow } = this.#remove(id, key)
+    const account = this.memory.detach(id)
+    const { name, weight, flow } = this.#remove(id)
     const origin = buildNextOrigin(waitList, flow.origin)
-    this.add(key, readyLane, { origin, key: name, weight })
+    this.#addReady(key, account, readyLane, { origin, key: name, weight })
   }
 
   /** Takes a parked or ready key; returns whether it was either. */
   takeKey(key: string): boolean {
     const id = this.ids.find(key)
     if (id === noId) return false
-    const place = this.#remove(id, key)
-    this.#taken.set(key, place.flow.lane.waitList === '' ? '' : findReleaser(place))
+    const account = this.memory.detach(id)
+    const place = this.#remove(id)
+    const releasedFrom = place.flow.lane.waitList === '' ? '' : findReleaser(place)
+    this.#taken.set(key, { releasedFrom, account })
     return true
   }
 
@@ -290,13 +338,13 @@ export class ReadyLanes {
   leave(key: string): void {
     const id = this.ids.find(key)
     if (id === noId) return
-    this.memory.refund(id)
-    this.#remove(id, key)
+    this.memory.refund(this.memory.detach(id))
+    this.#remove(id)
   }
 
   /** Removes a key entirely. */
   forget(key: string): void {
-    if (this.#taken.delete(key)) this.memory.refundMoving(key)
+    this.clearTaken(key)
     this.leave(key)
   }
 
@@ -305,9 +353,10 @@ export class ReadyLanes {
     for (const waitList of this.#waitLists.values()) {
       for (const id of waitList.listAll().reverse()) {
         const [key, readyLane] = [this.ids.keyOf(id), this.#readyLanes.get(id)]
-        const { name, weight, flow } = this.#remove(id, key)
+        const account = this.memory.detach(id)
+        const { name, weight, flow } = this.#remove(id)
         const origin = { type: 'queue', queue: queueOfOrigin(flow.origin) } as const
-        this.add(key, readyLane, { origin, key: name, weight }, true)
+        this.#addReady(key, account, readyLane, { origin, key: name, weight }, true)
       }
     }
     this.size = this.#lanes.size
@@ -333,7 +382,6 @@ export class ReadyLanes {
     for (const key of this.#taken.keys()) {
       assert(this.ids.find(key) === noId, 'READY-1: a taken key is in no lane', () => key)
     }
-    assert(this.memory.movingCount === this.#taken.size, 'BACKLOG-5: a key that leaves is refunded')
     let count = this.size
     for (const [name, waitList] of this.#waitLists) {
       waitList.checkInvariants()
@@ -352,11 +400,10 @@ export class ReadyLanes {
   }
 
   /** Returns the place in which the id has waited. */
-  #remove(id: number, key: string): KeyTasks {
+  #remove(id: number): KeyTasks {
     const place = defined(this.storage.places[id], 'READY-2: a key with an id is in a lane')
     const { lane } = place.flow
     lane.remove(id)
-    this.memory.beginMove(id, key)
     this.ids.delete(id)
     if (lane.waitList === '') this.#countReady(place.flow.origin, -1)
     else {
