@@ -154,8 +154,10 @@ class ShardMachine implements OwnedMachine {
     return events
   }
 
-  measurements(): readonly Measurement[] {
-    return this.#state.measurements
+  takeMeasurements(): readonly Measurement[] {
+    const { measurements } = this.#state
+    if (measurements.length > 0) this.#state.measurements = []
+    return measurements
   }
 
   readTask(key: string): TaskRecord | undefined {

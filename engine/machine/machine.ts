@@ -161,8 +161,8 @@ export interface Machine {
 
   /** The events of the last entry, in order. Applying the next entry discards them. */
   takeEvents(): readonly MachineEvent[]
-  /** Returns the measurements that the last entry produced for metrics. */
-  measurements(): readonly Measurement[]
+  /** Returns and forgets the measurements that the last entry produced for metrics. */
+  takeMeasurements(): readonly Measurement[]
 
   readTask(key: string): TaskRecord | undefined
   /** Reads a task without caching it, for scans that reject most of what they read. */

@@ -289,7 +289,7 @@ export class ShardReplica implements StateMachine {
       const revoked = this.current.revoked()
       if (revoked.length > 0) for (const listener of this.listeners) listener.revoked?.(revoked)
       const events = this.current.takeEvents()
-      const summary = new EntrySummary(batch.atMs, this.current.measurements(), events)
+      const summary = new EntrySummary(batch.atMs, this.current.takeMeasurements(), events)
       this.eventLog.append(entry.index, events)
       this.flusher.policy.recordApplied(this.current, entry.payload.length, events)
       this.endedRuns.note(events, term === this.ledTerm ? 'leader' : 'follower')

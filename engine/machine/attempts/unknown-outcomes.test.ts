@@ -35,7 +35,7 @@ function startAttempt(worker?: string, meta: Partial<ShardMeta> = {}) {
       { type: 'GrantLeases', sessionId: 1, start: true, keys: [key], worker },
     )
     assert.equal(machine.readTask(key)?.lease?.token, machine.appliedIndex)
-    return machine.measurements().flatMap((one) => (one.type === 'repeated' ? [one.cause] : []))
+    return machine.takeMeasurements().flatMap((one) => (one.type === 'repeated' ? [one.cause] : []))
   }
   apply({ type: 'CreateTask', key, definition: anyDefinition, requestHash: 0 })
   assert.deepEqual(grant(), [])
