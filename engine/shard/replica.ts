@@ -45,8 +45,11 @@ import { RowCache } from './row-cache.ts'
 import { installStream, stageStream } from './shard-snapshot.ts'
 import type { TaskTracer } from './task-tracer.ts'
 
-/** The number of due timers that a leader moves to the ready lanes after each applied entry. */
-const collectPerEntryMax = 500
+/**
+ * The number of due timers that a leader moves to the ready lanes after each applied entry. A few
+ * tell its scheduler that a pass is needed, which fetches the rest (dispatch/lane-filler.ts).
+ */
+const collectPerEntryMax = 32
 
 export interface ReplicaOptions {
   readonly group: RaftGroupId
