@@ -75,12 +75,15 @@ async function beforeMidnight(stored: readonly Command[], bytesMax = Infinity, i
   machine.addLoaded(records.dueRows(0, Infinity))
   machine.endLoad()
   const cache = new ScheduleCache(plainSources)
+  const background = new BackgroundScheduler(clock, assert.ifError)
+  const collections: number[] = []
   const prefetcher = new Prefetcher({
     clock,
     bytesMax,
     steps: preparedStepsOf(cache),
     shards: () => [{ machine, due, isLeader }],
-    background: new BackgroundScheduler(clock, assert.ifError),
+    background,
+    collectGarbage: () => collections.push(clock.wall),
   })
   const round = async (): Promise<void> => {
     clock.pass(prefetchLimits.roundMs)
@@ -97,7 +100,19 @@ async function beforeMidnight(stored: readonly Command[], bytesMax = Infinity, i
     due.collectDue(Infinity)
     return due.takeReady(Infinity)
   }
-  return { records, machine, cache, prefetcher, apply, flush, round, dueAt, clock }
+  return {
+    records,
+    machine,
+    cache,
+    prefetcher,
+    apply,
+    flush,
+    round,
+    dueAt,
+    clock,
+    background,
+    collections,
+  }
 }
 
 test('AHEAD-1: nothing is due early, and the peak neither reads nor evaluates', async (t) => {
@@ -187,6 +202,26 @@ test('a run shares the bytes of its template, and an idle schedule leaves the me
   const reads = t.mock.method(records, 'readSchedule')
   machine.readSchedule('n/s')
   assert.equal(reads.mock.callCount(), 1)
+})
+
+test('garbage is collected once after a peak was read, but not during another peak', async () => {
+  const spec = new Uint8Array(prefetchLimits.collectAfterBytes / 100)
+  const createPeak = (name: string, fireAtMs: number) =>
+    Array.from({ length: 100 }, (_, i) => ({
+      ...task(`n/${name}${i}`),
+      definition: { ...template, spec, fireAtMs },
+    }))
+  const stored = [...createPeak('first', dueMs), ...createPeak('second', dueMs + 22_000)]
+  const { round, clock, background, collections } = await beforeMidnight(stored)
+  await round()
+  assert.deepEqual(collections, [dueMs - 25_000])
+  background.load.isPeak = true
+  await round()
+  assert.equal(collections.length, 1)
+  background.load.isPeak = false
+  await round()
+  assert.deepEqual(collections.slice(1), [clock.wall])
+  assert.deepEqual((await beforeMidnight([task('n/t')])).collections, [])
 })
 
 test('a follower reads nothing ahead', async () => {

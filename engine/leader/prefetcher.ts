@@ -26,6 +26,8 @@ export const prefetchLimits = {
   /** The memory budget for pinned records. A node with a small heap uses `heapShare` of it. */
   bytesMax: 256 << 20,
   heapShare: 1 / 16,
+  /** A round that leaves this much more pinned than the one before is followed by a collection. */
+  collectAfterBytes: 32 << 20,
 } as const
 
 export interface PrefetchedShard {
@@ -49,6 +51,7 @@ export interface PrefetcherOptions {
   readonly bytesMax: number
   readonly background: BackgroundScheduler
   readonly observer?: PrefetchObserver | undefined
+  readonly collectGarbage?: (() => void) | undefined
 }
 
 interface Progress {
@@ -66,6 +69,7 @@ export class Prefetcher implements BackgroundJob {
   /** Progress is keyed by state machine, so it restarts when a snapshot replaces the machine. */
   private readonly progress = new WeakMap<Machine, Progress>()
   private round = 0
+  private lastPinnedBytes = 0
 
   constructor(options: PrefetcherOptions) {
     this.options = options
@@ -106,6 +110,18 @@ export class Prefetcher implements BackgroundJob {
     if (background.isStopped) return
     const led = shards().flatMap(({ machine, isLeader }) => (isLeader ? [machine] : []))
     this.options.observer?.endRound(new Set(led), clock.wallMs())
+    if (!background.load.isPeak) this.collectIfGrown()
+  }
+
+  /**
+   * V8 plans its next full collection by the heap that the last one left. The records of a peak use
+   * up that room, so the collection would come in the peak's first seconds, and hold up its calls.
+   */
+  private collectIfGrown(): void {
+    const { pinnedBytes } = this
+    if (pinnedBytes - this.lastPinnedBytes >= prefetchLimits.collectAfterBytes)
+      this.options.collectGarbage?.()
+    this.lastPinnedBytes = pinnedBytes
   }
 
   /** Pins records for one time slice. Returns true if work and memory budget both remain. */

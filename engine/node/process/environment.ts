@@ -37,6 +37,7 @@ import {
   type StateStore,
 } from '#storage'
 import { readTextFile } from '#engine/kernel/text-file'
+import { collectGarbage } from './heap.ts'
 import { memberFilePath } from './member-file.ts'
 import { readThreadCpuMs, watchEventLoop } from './thread-load.ts'
 import { measureMemory } from './memory-use.ts'
@@ -87,6 +88,8 @@ export interface NodeEnvironment {
   watchEventLoop?(): () => number
   /** Returns the CPU time that the main thread has used since its start. */
   readThreadCpuMs?(): number
+  /** Starts a full garbage collection, which runs beside the main thread's work. */
+  collectGarbage?(): void
   /** If this is absent, memory never runs short. */
   readonly measureMemory?: () => Promise<MemoryUse[]>
   /** Returns the memory for the node's waiting tasks. If it is absent, there is no limit. */
@@ -128,6 +131,7 @@ export const realEnvironment: NodeEnvironment = {
   random: randomInt,
   watchEventLoop,
   readThreadCpuMs,
+  collectGarbage,
   measureMemory,
   backlogBudget: (replicaCount) => {
     memorySizes ??= { heapBytes: readHeapBytes(), memoryBytes: readMemoryPlan().backlogBytes }

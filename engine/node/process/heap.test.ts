@@ -2,7 +2,7 @@
 // little memory spends its time on garbage.
 
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 import { computeMemoryPlan } from '#engine/kernel/memory-plan'
 
@@ -46,4 +46,25 @@ test('a node with 512 MiB that holds 420 MiB of payloads does not collect withou
 test('a node with 1 GiB allocates at least 8 MiB between two scavenges', () => {
   const { Scavenge: count = 0 } = countCollections('1GiB', 0)
   assert.ok(count > 0 && count <= 512 / 8, `${count} scavenges`)
+})
+
+test('a requested collection is marked in the background, and prints nothing', () => {
+  const script = `
+    import { constants, PerformanceObserver } from 'node:perf_hooks'
+    import { collectGarbage } from '${new URL('heap.ts', import.meta.url).href}'
+    const kinds = []
+    new PerformanceObserver((list) => {
+      kinds.push(...list.getEntries().map(({ detail }) => detail.kind))
+      if (!kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return
+      console.log(kinds.includes(constants.NODE_PERFORMANCE_GC_INCREMENTAL))
+      process.exit()
+    }).observe({ entryTypes: ['gc'] })
+    setInterval(() => {}, 10)
+    collectGarbage()`
+  // An idle process would otherwise collect by itself after some seconds.
+  const args = ['--no-memory-reducer', '--input-type=module', '--eval', script]
+  const env = { ...process.env, NODE_OPTIONS: '' }
+  const options = { env, encoding: 'utf8', timeout: 60_000 } as const
+  const { stdout, stderr } = spawnSync(process.execPath, args, options)
+  assert.deepEqual({ stdout, stderr }, { stdout: 'true\n', stderr: '' })
 })

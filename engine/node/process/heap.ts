@@ -4,6 +4,7 @@
 
 import { availableParallelism } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { measureMemory } from 'node:vm'
 import { type MemoryPlan, readMemoryPlan, readSemiSpaceOption } from '#engine/kernel/memory-plan'
 
 /**
@@ -56,6 +57,21 @@ export function tuneHeap(): void {
   setFlagsFromString(`--minor-gc-task-trigger=${chooseScavengeTrigger(plan)}`)
   setFlagsFromString(`--heap-growing-percent=${chooseHeapGrowth(plan)}`)
   if (availableParallelism() / plan.nodesOnMachine < ampleCores) restrainHelperThreads()
+}
+
+/**
+ * Starts a full collection whose marking runs on V8's helper threads. Node offers that only as a
+ * measurement, whereas `gc()` would stop the main thread for all of it.
+ */
+export function collectGarbage(): void {
+  const { emitWarning } = process
+  // Node would print that the function is experimental, between the lines of our log.
+  process.emitWarning = () => {}
+  try {
+    void measureMemory({ execution: 'eager' })
+  } finally {
+    process.emitWarning = emitWarning
+  }
 }
 
 /** Without spare cores, V8's helper threads take their time from the main thread. */

@@ -172,6 +172,7 @@ export function createPrefetcher(
     clock: node.clock,
     background: node.background,
     observer,
+    collectGarbage: () => node.environment.collectGarbage?.(),
     steps: preparedStepsOf(cache),
     bytesMax: Math.min(bytesMax, readHeapBytes() * heapShare),
     shards: () =>
