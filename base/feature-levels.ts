@@ -220,6 +220,8 @@ export const shardsSince = {
   orderedBacklogs: 15,
   /** Reads may travel with the Raft frames, whose receiver makes large answers take turns. */
   readsInFrames: 17,
+  /** A schedule's anchor may lie just before its start (engine/api/schedules/schedule-anchor.ts). */
+  rulesRunAtStart: 17,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -1,8 +1,10 @@
 // Handles a start within a second, such as `Date.now()` plus a trial. A recurrence rule's times are
 // whole seconds, so `FREQ=MONTHLY` from 10:00:00.123 has its first time at 10:00:00. That is just
 // before the start, and would not run. Counted from 10:00:01, the rule keeps its first month.
+// Where it cannot count from there, its first run moves to the start (`PlainSpec.includesStart`).
 
 import { compileSpec } from './evaluator.ts'
+import { parseRrule } from './rrule-syntax.ts'
 import { type PlainSpec, SpecError, type SpecViolation } from './spec.ts'
 import { zoneOf } from './zone.ts'
 
@@ -18,18 +20,31 @@ export function gainsFirstRunByRounding(spec: PlainSpec, startMs: number): boole
   return gains && localDay(spec, startMs) === localDay(spec, roundedMs)
 }
 
+/**
+ * Returns whether a rule misses its first time only because it takes its second from `startMs`.
+ * A rule with BYSECOND names a time before the start, which the caller may mean to leave out.
+ */
+export function gainsFirstRunAtStart(spec: PlainSpec, startMs: number): boolean {
+  return (spec.rrules ?? []).some((rule) => missesStart(spec, rule, startMs) && !namesSecond(rule))
+}
+
+const namesSecond = (rule: string): boolean => parseRrule(rule).seconds.length > 0
+
 function localDay({ timeZone }: PlainSpec, ms: number): number {
   const second = Math.floor(ms / 1000)
   return Math.floor((second + zoneOf(timeZone || 'UTC').at(second).offset) / 86_400)
 }
 
 /** Returns a warning for each rule whose first time lies a fraction of a second before its anchor. */
-export function findMissedStarts(spec: PlainSpec, anchorMs: number): SpecViolation[] {
+export function findMissedStarts(spec: PlainSpec): SpecViolation[] {
+  const { anchorMs = 0, includesStart = false } = spec
   const description =
     'has a time just before start_time, which does not run, since start_time has a fraction of ' +
     'a second; to include that time, give start_time as a whole second'
   return (spec.rrules ?? []).flatMap((rule, at) =>
-    missesStart(spec, rule, anchorMs) ? [{ field: `rrules[${at}]`, description }] : [],
+    missesStart(spec, rule, anchorMs) && (!includesStart || namesSecond(rule))
+      ? [{ field: `rrules[${at}]`, description }]
+      : [],
   )
 }
 

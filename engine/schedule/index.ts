@@ -7,7 +7,11 @@ export { compileSpec, type Evaluator, type SkippedTime } from './evaluator.ts'
 export { CronError } from './cron-syntax.ts'
 export { describeCronExpression } from './cron-words.ts'
 export { validateNewDefinition } from './definition-faults.ts'
-export { findMissedStarts, gainsFirstRunByRounding } from './fractional-start.ts'
+export {
+  findMissedStarts,
+  gainsFirstRunAtStart,
+  gainsFirstRunByRounding,
+} from './fractional-start.ts'
 export { jitterMs, stableJitterMs } from './jitter.ts'
 export { comparePeriods } from './periods.ts'
 export { findShortMonthGaps } from './short-months.ts'

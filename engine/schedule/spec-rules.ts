@@ -66,7 +66,12 @@ export function buildRules(
   })
   const recurring = rrules.map((rule) => {
     const clock = inZone(rule.hours.length > 0 ? 'LOCAL' : 'ANCHORED')
-    return inMilliseconds(new RruleRule({ ...policies, rule, anchorMs }), clock)
+    const countFrom = (fromMs: number): WallRule =>
+      inMilliseconds(new RruleRule({ ...policies, rule, anchorMs: fromMs }), clock)
+    if (spec.includesStart !== true || rule.seconds.length > 0) return countFrom(anchorMs)
+    const wholeMs = anchorMs - (anchorMs % 1000)
+    const whole = countFrom(wholeMs)
+    return spec.excludeTimes.includes(wholeMs) ? whole : delayToStart(whole, wholeMs, anchorMs)
   })
   const intervals = spec.intervals.filter(({ anchor }) => anchor !== 'COMPLETION')
   const countsDays = ({ everyMs }: PlainInterval): boolean =>
@@ -96,6 +101,17 @@ export function buildRules(
     originMs: daily[0] === undefined ? anchorMs : computeFirstMs(daily[0], anchorMs),
     isAnchored:
       rrules.length + daily.length > 0 || spec.intervals.some(({ anchor }) => anchor !== 'EPOCH'),
+  }
+}
+
+/** Moves a rule's time at `wholeMs`, if it has one, to the start later in that second. */
+function delayToStart(rule: WallRule, wholeMs: number, startMs: number): WallRule {
+  return {
+    ...rule,
+    next: (fromMs, untilMs, budget) =>
+      fromMs <= startMs && startMs < untilMs && rule.next(wholeMs, startMs, budget) === wholeMs
+        ? startMs
+        : rule.next(fromMs, untilMs, budget),
   }
 }
 

@@ -41,6 +41,11 @@ export interface PlainSpec {
   readonly calendars?: readonly CalendarUse[]
   /** The time from which START, COMPLETION and recurrence rules count. It defaults to `startMs`. */
   readonly anchorMs?: number | undefined
+  /**
+   * If true, the anchor is a start with milliseconds. A rule without BYSECOND whose first time lies
+   * that fraction of a second earlier then runs at the start instead.
+   */
+  readonly includesStart?: boolean
   /** If true, intervals of whole days follow the wall clock. Otherwise a day is 24 hours. */
   readonly localDays?: boolean
   /**

@@ -3,16 +3,26 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { shardsSince } from '#base/feature-levels'
 import { timestampMs, toDuration } from '#engine/kernel/wire-time'
 import { decodeSchedule, encodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { lifeOf } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { apply, summarizeChanges } from '../testing/config-fixture.ts'
+import { runId, runOperation } from '../testing/run-actions.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { at, createTestSchedule, get, start, template } from '../testing/schedule-requests.ts'
+import {
+  at,
+  createTestSchedule,
+  fetchTask,
+  get,
+  start,
+  template,
+} from '../testing/schedule-requests.ts'
 import { passUntil, readTestSchedule } from '../testing/zone-rules.ts'
 
 const trialEnd = '2040-01-15T10:00:00.123Z'
+const endOfDay = '2040-01-15T23:59:59.999Z'
 const specOf = (rule: string, startTime = trialEnd): object => ({
   rrules: [rule],
   startTime: at(Date.parse(startTime)),
@@ -22,6 +32,15 @@ const format = (ms = 0): string => new Date(ms).toISOString()
 
 async function readNextTime(fixture: ScheduleFixture, id = 's'): Promise<string> {
   return format(timestampMs((await get(fixture, id)).nextTimes[0]))
+}
+
+/** Lists the first three times of the schedule `s`, including past ones. */
+async function listFirstTimes(fixture: ScheduleFixture): Promise<string[]> {
+  const { times } = await fixture.schedules<MessageOutputs['ListScheduleMatchingTimesResponse']>(
+    'ListScheduleMatchingTimes',
+    { scheduleId: 's', startTime: at(Date.parse('2020-01-01')), count: 3 },
+  )
+  return times.map(({ nominalTime }) => format(timestampMs(nominalTime)))
 }
 
 /** Sends the definition of `s` again as a creation, as a file and as a replacement. */
@@ -49,12 +68,16 @@ test('the first run is kept and is never early, and a preview agrees', async (t)
     [{ ...specOf('FREQ=DAILY;BYHOUR=19'), timeZone: 'Asia/Tokyo' }, '01-15T10:00:01.000'],
     [{ ...lastDay, shortMonths: 'SHORT_MONTHS_LAST_DAY' }, '02-29T10:00:01.000'],
     // The end of a day keeps its day of the month, in the schedule's zone.
-    [specOf('FREQ=MONTHLY', '2040-01-15T23:59:59.999Z'), '02-15T23:59:59.000'],
+    [specOf('FREQ=MONTHLY', '2040-01-15T23:59:59.999Z'), '01-15T23:59:59.999'],
     [
       { ...specOf('FREQ=MONTHLY', '2040-01-15T14:59:59.999Z'), timeZone: 'Asia/Tokyo' },
-      '02-15T14:59:59.000',
+      '01-15T14:59:59.999',
     ],
     [specOf('FREQ=MONTHLY', '2040-01-15T14:59:59.999Z'), '01-15T15:00:00.000'],
+    // No whole second of the hour that the rule names is left.
+    [specOf('FREQ=DAILY;BYHOUR=10', '2040-01-15T10:59:59.500Z'), '01-15T10:59:59.500'],
+    // This rule names a time before the start.
+    [specOf('FREQ=DAILY;BYHOUR=10;BYMINUTE=0;BYSECOND=0'), '01-16T10:00:00.000'],
     // These rules lose no run, so they stay as they are. The last would move to another weekday.
     [specOf('FREQ=MONTHLY;BYMONTHDAY=20'), '01-20T10:00:00.000'],
     [specOf('FREQ=WEEKLY;BYHOUR=0;BYMINUTE=0', '2040-01-15T23:59:59.999Z'), '01-22T00:00:59.000'],
@@ -76,7 +99,7 @@ test('the first run is kept and is never early, and a preview agrees', async (t)
   }
 })
 
-test('only a first run that rounding cannot save has a warning', async (t) => {
+test('only a time that a rule names to the second is missed, with a warning', async (t) => {
   const { fixture } = await start(t)
   const listWarnings = async (spec: object): Promise<string[]> => {
     const request = { schedule: { spec, taskTemplate: template }, validateOnly: true }
@@ -87,9 +110,9 @@ test('only a first run that rounding cannot save has a warning', async (t) => {
     return warnings.map(({ code }) => code)
   }
   assert.deepEqual(await listWarnings(monthly), [])
-  // No whole second of the 15th is left.
-  const tooLate = specOf('FREQ=MONTHLY;BYMONTHDAY=15', '2040-01-15T23:59:59.999Z')
-  assert.deepEqual(await listWarnings(tooLate), ['TIME_FROM_START'])
+  assert.deepEqual(await listWarnings(specOf('FREQ=MONTHLY;BYMONTHDAY=15', endOfDay)), [])
+  assert.deepEqual(await listWarnings(specOf('FREQ=MONTHLY', '2020-01-15T10:00:00.123Z')), [])
+  assert.deepEqual(await listWarnings(specOf('FREQ=MONTHLY;BYSECOND=0')), ['TIME_FROM_START'])
   await assert.rejects(listWarnings(specOf('FREQ=SOMETIMES')), /schedule\.spec\.rrules\[0\]/)
 })
 
@@ -105,6 +128,65 @@ test('a rounded schedule runs, and keeps its second after its start has passed',
   assert.equal(await readNextTime(fixture), tomorrow)
   await update(fixture, { spec: { rrules: ['FREQ=DAILY;COUNT=5'] } }, 'spec.rrules')
   assert.equal(await readNextTime(fixture), tomorrow)
+})
+
+test('a run at the end of a day counts for COUNT, and can be excluded', async (t) => {
+  const { fixture } = await start(t)
+  const spec = specOf('FREQ=MONTHLY;COUNT=2', endOfDay)
+  const february = '2040-02-15T23:59:59.000Z'
+  await createTestSchedule(fixture, { spec })
+  await sendAgain(fixture, spec)
+  assert.deepEqual(await listFirstTimes(fixture), [endOfDay, february])
+  const exclusions = [
+    { excludeDates: ['2040-01-15'] },
+    { excludeCron: ['* * * * 1 *'] },
+    { excludeTimes: [at(Date.parse(endOfDay))] },
+    { excludeTimes: [at(Date.parse('2040-01-15T23:59:59Z'))] },
+  ]
+  for (const exclusion of exclusions) {
+    await update(fixture, { spec: { ...spec, ...exclusion } }, 'spec')
+    assert.equal(await readNextTime(fixture), february, JSON.stringify(exclusion))
+  }
+})
+
+test('a rule that is not rounded runs at its start, and an interval keeps its times', async (t) => {
+  const { fixture, startMs } = await start(t)
+  const firstMs = startMs + 59_999
+  const rule = `FREQ=DAILY;BYMINUTE=${new Date(firstMs).getUTCMinutes()}`
+  const hourly = { every: toDuration(3_600_000), anchor: 'INTERVAL_ANCHOR_START' }
+  const spec = specOf(rule, format(firstMs))
+  await createTestSchedule(fixture, { spec })
+  await passUntil(fixture, firstMs + 1_000)
+  assert.equal(readTestSchedule(fixture).lastNominalMs, firstMs)
+  await sendAgain(fixture, spec)
+  assert.equal(await readNextTime(fixture), format(firstMs - 999 + 86_400_000))
+  await update(fixture, { spec: { intervals: [hourly] } }, 'spec.intervals')
+  assert.equal(await readNextTime(fixture), format(firstMs + 3_600_000))
+})
+
+test('a start that has passed is the first time of a preview and of a backfill', async (t) => {
+  const { fixture, startMs } = await start(t)
+  const firstMs = startMs - 3_600_000 + 123
+  await createTestSchedule(fixture, { spec: specOf('FREQ=DAILY', format(firstMs)) })
+  const later = [1, 2].map((days) => firstMs - 123 + days * 86_400_000)
+  assert.deepEqual(await listFirstTimes(fixture), [firstMs, ...later].map(format))
+  const range = { scheduleId: 's', startTime: at(firstMs), endTime: at(startMs) }
+  await runOperation(fixture, 'ScheduleService/BackfillSchedule', range)
+  const { nominalTime } = await fetchTask(fixture, runId(firstMs))
+  assert.equal(timestampMs(nominalTime), firstMs)
+})
+
+test('a start that has just passed takes no run from COUNT', async (t) => {
+  const { fixture, startMs } = await start(t)
+  await createTestSchedule(fixture, { spec: specOf('FREQ=DAILY;COUNT=1', format(startMs - 877)) })
+  assert.deepEqual(await listFirstTimes(fixture), [format(startMs - 1_000 + 86_400_000)])
+})
+
+test('during an upgrade, a rule has the times that an older leader would give it', async (t) => {
+  const { fixture } = await start(t)
+  fixture.level = shardsSince.rulesRunAtStart - 1
+  await createTestSchedule(fixture, { spec: specOf('FREQ=MONTHLY', endOfDay) })
+  assert.equal(await readNextTime(fixture), '2040-02-15T23:59:59.000Z')
 })
 
 test('a start that has just passed does not run', async (t) => {

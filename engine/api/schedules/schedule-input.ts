@@ -126,7 +126,7 @@ export async function checkSchedule(
   const unchangedDays = old && retainedLocalDays(old, given.spec)
   const stored: StoredSchedule = {
     message: withoutPayload(message),
-    anchorMs: chooseAnchorMs(message.spec, nowMs, old) ?? before?.createdAtMs ?? nowMs,
+    anchorMs: chooseAnchorMs(context, message.spec, nowMs, old) ?? before?.createdAtMs ?? nowMs,
     jitter: {
       maxMs: Math.max(0, durationMs(jitter?.max) ?? 0),
       isRandom: jitter?.mode === 'JITTER_MODE_RANDOM',
@@ -319,7 +319,7 @@ export function compileUnsavedSpec(
 ): ScheduleTimes {
   const message = wholeMessage('Schedule', { spec })
   const nowMs = context.clock.wallMs()
-  const anchorMs = chooseAnchorMs(spec, nowMs) ?? nowMs
+  const anchorMs = chooseAnchorMs(context, spec, nowMs) ?? nowMs
   const stored = { message, anchorMs, jitter: { maxMs: 0, isRandom: false }, localDays: true }
   return compile(context, { v: new Violations(), field }, { key, stored })
 }

@@ -28,11 +28,11 @@ export function scheduleWarnings(
   const { offset } = zoneOf(spec.timeZone || 'UTC').at(Math.floor(anchorMs / 1000))
   const anchor = new Date(anchorMs + offset * 1000)
   const isDecided = spec.shortMonths !== 'SHORT_MONTHS_UNSPECIFIED'
-  const plain = toPlainSpec(spec, {}, () => undefined)
+  const plain = toPlainSpec(spec, { anchorMs }, () => undefined)
   const warnings = [
     ...toSpecWarnings('SHORT_MONTHS', isDecided ? [] : findShortMonthGaps(spec, anchor, key)),
     ...toSpecWarnings('TIME_FROM_START', findImplicitTimeParts(spec.rrules, anchor)),
-    ...toSpecWarnings('TIME_FROM_START', spec.startTime ? findMissedStarts(plain, anchorMs) : []),
+    ...toSpecWarnings('TIME_FROM_START', spec.startTime ? findMissedStarts(plain) : []),
   ]
   const message = describeZoneAbbreviation(spec.timeZone) ?? describeFixedOffsetZone(spec.timeZone)
   if (message === undefined) return warnings

@@ -2,7 +2,7 @@
 // times, so that a backfill would not recognise its earlier runs.
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { RaftGroupId } from '#base/brand'
 import { at, createTestSchedule, get, start } from '#engine/api/testing/schedule-requests'
 import { passUntil, readTestSchedule } from '#engine/api/testing/zone-rules'
@@ -14,9 +14,18 @@ import { RemovalLog } from './removal-log.ts'
 import { ReplayedShard } from './replayed-shard.ts'
 import { TaskSelection } from './task-selection.ts'
 
-test('a rule whose start was rounded up comes back with the same times', async (t) => {
+test('a rule whose start was rounded up comes back with the same times', (t) =>
+  checkSameTimes(t, (nowMs) => nowMs + 5_123))
+
+test('so does one whose first run is at the end of a day', (t) =>
+  checkSameTimes(t, () => Date.parse('2040-01-15T23:59:59.999Z')))
+
+async function checkSameTimes(
+  t: TestContext,
+  chooseStart: (nowMs: number) => number,
+): Promise<void> {
   const { fixture, startMs } = await start(t)
-  const spec = { rrules: ['FREQ=DAILY'], startTime: at(startMs + 5_123) }
+  const spec = { rrules: ['FREQ=DAILY'], startTime: at(chooseStart(startMs)) }
   await createTestSchedule(fixture, { spec })
   await passUntil(fixture, startMs + 7_000)
 
@@ -34,4 +43,4 @@ test('a rule whose start was rounded up comes back with the same times', async (
 
   await createTestSchedule(fixture, { ...past.buildSchedule(candidate), scheduleId: 'again' })
   assert.deepEqual((await get(fixture, 'again')).nextTimes, (await get(fixture)).nextTimes)
-})
+}

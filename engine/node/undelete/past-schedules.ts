@@ -6,7 +6,7 @@ import type { RaftGroupId } from '#base/brand'
 import { asksForNextRun, buildRowFilter } from '#engine/api/schedules/schedule-filter'
 import { runsLeft, toSubmittedSchedule } from '#engine/api/schedules/schedule-output'
 import { Violations } from '#engine/kernel/violations'
-import { durationMs, toTimestamp } from '#engine/kernel/wire-time'
+import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import { decodeSchedule } from '#engine/shard/codec/record-codec'
 import {
   decodeSchedule as decodeSpec,
@@ -80,7 +80,11 @@ export class PastSchedules {
     if (spec === null || !needsAnchor(spec)) return schedule
     // Otherwise "every two weeks" would count from today, and could change its weeks. A rule
     // whose start was rounded up would move by a second, since a past start is not rounded.
-    const startTime = toTimestamp(decodeSpec(record.spec).anchorMs)
+    const { anchorMs } = decodeSpec(record.spec)
+    // An anchor that was rounded down would let the first run begin before the given start.
+    const isEarly = anchorMs < (timestampMs(spec.startTime) ?? 0) && record.lastNominalMs === 0
+    if (isEarly) return schedule
+    const startTime = toTimestamp(anchorMs)
     return { ...schedule, spec: { ...schedule.spec, startTime } }
   }
 }

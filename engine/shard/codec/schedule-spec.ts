@@ -19,7 +19,8 @@ export interface StoredSchedule {
   readonly message: ScheduleMessage
   /**
    * The time from which recurrence rules, and intervals anchored at START or COMPLETION, are
-   * counted. It is the creation, the start, or the start rounded up to a whole second.
+   * counted. It is the creation, the start, or the start rounded up to a whole second. The start
+   * rounded down stands for the start itself with `PlainSpec.includesStart`.
    */
   readonly anchorMs: number
   /** The schedule's own jitter, or the one that its queue had when the schedule was defined. */
@@ -139,6 +140,9 @@ export function toPlainSpec(
   { anchorMs, localDays = false }: Partial<StoredSchedule>,
   calendarOf: CalendarLookup,
 ): PlainSpec {
+  const startMs = timestampMs(spec.startTime)
+  const includesStart =
+    startMs !== undefined && startMs % 1000 !== 0 && anchorMs === startMs - (startMs % 1000)
   return {
     cron: spec.cron,
     intervals: spec.intervals.map(({ every, anchor, phase }) => ({
@@ -153,14 +157,15 @@ export function toPlainSpec(
     calendars: spec.calendars.map(({ calendarId, mode }): CalendarUse => {
       return { mode: calendarModes[mode], calendar: calendarOf(calendarId) ?? noDays }
     }),
-    startMs: timestampMs(spec.startTime),
+    startMs,
     endMs: timestampMs(spec.endTime),
     endDate: spec.endDate || undefined,
     excludeDates: spec.excludeDates,
     timeZone: spec.timeZone || 'UTC',
     gap: spec.dstGapPolicy === 'DST_GAP_POLICY_SKIP' ? 'SKIP' : 'SHIFT_FORWARD',
     overlap: overlaps[spec.dstOverlapPolicy],
-    anchorMs,
+    anchorMs: includesStart ? startMs : anchorMs,
+    includesStart,
     localDays,
     usesLastDay: spec.shortMonths === 'SHORT_MONTHS_LAST_DAY',
   }
