@@ -10,6 +10,7 @@ import { Dialog } from '../elements/dialog.ts'
 import { icon } from '../elements/icons.ts'
 import { useEvent } from '../api/live.ts'
 import { noticeEvents, notify } from '../elements/notices.ts'
+import { useRefusalFallback } from './refusal.ts'
 
 export interface ButtonLook {
   readonly label: string
@@ -55,11 +56,17 @@ export function Action(props: ActionProps): ComponentChildren {
   const force = asked?.force === true
   const command = force ? `${props.command} --force` : props.command
   const ask = (text: string): void => setAsked({ text, force: false })
-  const close = (): void => setAsked(undefined)
+  const fallback = useRefusalFallback()
+  const close = (): void => {
+    fallback.drop()
+    setAsked(undefined)
+  }
   const fail = (error: unknown): void => {
-    if (!force && error instanceof ApiError && override?.after(error))
-      setAsked({ text: `Refused: ${error.message}. ${override.effect}`, force: true })
-    else notify(`${name}: ${failureText(error)}`, true)
+    const notice = `${name}: ${failureText(error)}`
+    if (force || !(error instanceof ApiError) || !override?.after(error))
+      return notify(notice, true)
+    fallback.hold(notice)
+    setAsked({ text: `Refused: ${error.message}. ${override.effect}`, force: true })
   }
   const act = (): void => {
     close()

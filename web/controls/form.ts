@@ -16,7 +16,7 @@ import {
   renderFields,
   type Values,
 } from './form-fields.ts'
-import { notify } from '../elements/notices.ts'
+import { type RefusalFallback, useRefusalFallback } from './refusal.ts'
 
 export { type Field, FieldError, type Values } from './form-fields.ts'
 
@@ -48,7 +48,12 @@ const drafts = new Map<string, Values>()
 export const forgetDrafts = (): void => drafts.clear()
 
 export function Form(props: FormProps): ComponentChildren {
-  const { title, button, intro, close, preview, isDangerous = false } = props
+  const { title, button, intro, preview, isDangerous = false } = props
+  const fallback = useRefusalFallback()
+  const close = (): void => {
+    fallback.drop()
+    props.close()
+  }
   const { key, values: drafted, restored, keep, discard } = useDraft(props)
   // An override answers one refusal. It is no part of the draft, and any other edit withdraws it.
   const [refusals, setRefusals] = useState<readonly ApiError[]>([])
@@ -64,10 +69,11 @@ export function Form(props: FormProps): ComponentChildren {
   }
   const { errors, refusal, clearError, isBusy, submit } = useSubmit(
     { ...props, fields, close: finish },
-    { key, values, onRefusal: (error) => setRefusals([...refusals, error]) },
+    { key, values, fallback, onRefusal: (error) => setRefusals([...refusals, error]) },
   )
   const set = (name: string, value: string): void => {
     clearError(name)
+    fallback.drop()
     if (fields.find((field) => field.name === name)?.offeredAfter)
       return setOverrides({ ...overrides, [name]: value })
     keep(name, value)
@@ -150,10 +156,12 @@ function useDraft({ title, subject = '', initial = {} }: FormProps) {
 interface Draft {
   readonly key: string
   readonly values: Values
+  readonly fallback: RefusalFallback
   readonly onRefusal: (error: ApiError) => void
 }
 
-function useSubmit({ title, fields, send, close }: FormProps, { key, values, onRefusal }: Draft) {
+function useSubmit({ title, fields, send, close }: FormProps, draft: Draft) {
+  const { key, values, fallback, onRefusal } = draft
   const [refusal, setRefusal] = useState<Errors>({})
   /** The errors of the last failed submission, except for fields that have been edited since. */
   const [errors, setErrors] = useState(refusal)
@@ -164,14 +172,12 @@ function useSubmit({ title, fields, send, close }: FormProps, { key, values, onR
   const clearError = (name: string): void =>
     setErrors(Object.fromEntries(Object.entries(errors).filter(([field]) => field !== name)))
   const [isBusy, setBusy] = useState(false)
-  const isOpen = useRef(true)
-  useEffect(() => () => void (isOpen.current = false), [])
   const attempt = async (): Promise<void> => {
     try {
       await runAction({ key, name: title, input: values, act: (id) => send(values, id) })
       close()
     } catch (error) {
-      if (!isOpen.current) return notify(`${title}: ${failureText(error)}`, true)
+      fallback.hold(`${title}: ${failureText(error)}`)
       if (error instanceof ApiError) onRefusal(error)
       refuse(assignErrorsToFields(error, fields))
     }
@@ -179,6 +185,7 @@ function useSubmit({ title, fields, send, close }: FormProps, { key, values, onR
   const submit = (event: Event): void => {
     event.preventDefault()
     if (isBusy) return
+    fallback.drop()
     const missing = fields.filter(({ name, isRequired }) => isRequired && !values[name]?.trim())
     refuse(Object.fromEntries(missing.map(({ name, label }) => [name, `${label} is required.`])))
     if (missing.length > 0) return

@@ -11,6 +11,7 @@ import { application, job, NonRetryableError, RetryAfter, Snooze } from '#sdk'
 import { startReceiver } from '#test-cluster/rig/receiver/receiver'
 import { filterSteps } from './filter-steps.ts'
 import { answerWhenEnded, awaitAlert, press } from './forms.ts'
+import { checkLostRefusals, succeedTooLate } from './refusal-steps.ts'
 import {
   assertAccessible,
   awaitRendered,
@@ -211,19 +212,9 @@ test('a dead letter that succeeded too late is marked, and a retry asks first', 
   const shown = await joinDashboard(t)
   if (shown === undefined) return
   const { client, page, namespace } = shown
-  await client.createTask({
-    taskId: 'a',
-    worker: {},
-    attemptTimeoutMs: 1_000,
-    retry: { maxAttempts: 1 },
-  })
-  const poll = { namespace, workerId: 'w', queues: ['default'], wait: { seconds: 30 } }
-  const { assignments } = await client.call('LeaseTasks', poll)
+  await succeedTooLate(shown, 'a')
   await page.goto(`/#/${namespace}/tasks/a`)
   await page.getByRole('button', { name: 'Edit and retry' }).waitFor()
-  const report = { namespace, taskId: 'a', leaseToken: assignments[0]?.attempt?.leaseToken ?? '' }
-  const late = client.call('CompleteTask', { report, completed: { acceptLate: true } })
-  await assert.rejects(late, { code: 'STALE_LEASE' })
   await page.goto(`/#/${namespace}/dead-letters`)
   await page.getByRole('cell').getByText('succeeded too late').waitFor()
   await page.getByRole('button', { name: 'Retry a', exact: true }).click()
@@ -232,6 +223,11 @@ test('a dead letter that succeeded too late is marked, and a retry asks first', 
   await page.getByRole('dialog').getByRole('button', { name: 'Retry anyway' }).click()
   await page.getByRole('cell').getByText('succeeded too late').waitFor({ state: 'detached' })
   assert.equal((await client.getTask('a')).redriveCount, 1)
+})
+
+test('a refusal outlives the row from which its action was started', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown !== undefined) await checkLostRefusals(shown)
 })
 
 test('the dashboard and schedctl show the log and progress during and after an attempt', async (t) => {
