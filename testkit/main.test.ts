@@ -9,6 +9,7 @@ import { request } from 'node:http'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const main = join(import.meta.dirname, 'main.ts')
 const json = { 'content-type': 'application/json' }
@@ -56,6 +57,31 @@ test('schedd-testing serves the API and the clock until it is stopped', async (t
     assert.equal(response.resume().statusCode, 403)
     assert.equal(await call(`${url}/v1/testing/clock`), '200 {"time":"2030-02-01T00:00:00.000Z"}')
   })
+
+  await t.test(
+    'the clock still waits for a polling worker after a stall of the machine',
+    async () => {
+      const tasks = `${url}/v1/namespaces/default/tasks`
+      const poll = { workerId: 'w', queues: ['default'], handlers: ['mail'], wait: '0.001s' }
+      const lease = (): Promise<string> => call(`${tasks}:lease`, JSON.stringify(poll))
+      const task = { taskId: 'b', target: { worker: { handler: 'mail' } } }
+      await call(`${tasks}/a:cancel`, '{}')
+      assert.equal(await lease(), '200 {"assignments":[]}')
+      await call(tasks, JSON.stringify({ task }))
+      child.kill('SIGSTOP')
+      await sleep(2_100)
+      const advancing = call(advance, '{"duration":"1d"}')
+      child.kill('SIGCONT')
+      // The worker is back after its usual pause between two polls.
+      await Promise.race([advancing, sleep(250)])
+      const leased = await lease()
+      assert.match(leased, /"grantTime": ?"2030-02-01T/)
+      const leaseToken = /"leaseToken": ?"(\d+)"/.exec(leased)?.[1]
+      const report = JSON.stringify({ report: { leaseToken }, completed: {} })
+      assert.match(await call(`${tasks}/b:complete`, report), /^200 /)
+      assert.match(await advancing, /^200 .*2030-02-02T/)
+    },
+  )
 
   child.kill('SIGTERM')
   assert.deepEqual(await once(child, 'exit'), [0, null])

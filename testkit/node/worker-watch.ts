@@ -14,6 +14,7 @@ import type { MessageOutputs } from '#proto'
 
 /** A worker that has neither a poll open nor a task for this long, in real time, has stopped. */
 const pollGapMsMax = 2_000
+const tickMs = 100
 
 type LeaseRequest = Partial<MessageOutputs['LeaseTasksRequest']>
 type LeaseAnswer = MessageOutputs['LeaseTasksResponse']
@@ -23,6 +24,7 @@ interface Poller {
   /** Lease tokens by task key. */
   readonly leases: Map<string, number>
   openCount: number
+  /** The watch's `tickedMs` when the worker last had a poll open or a task. */
   seenMs: number
 }
 
@@ -42,6 +44,13 @@ export class WorkerWatch {
   private readonly pollers = new Map<string, Poller>()
   /** The real time at which the clock began to wait for each lease and each offer. */
   private awaited = new Map<string, number>()
+  /**
+   * Times the gaps between polls. A stall of the whole machine counts as one tick. On a real clock,
+   * it would look as if a worker had stopped, and the test's time would move on without that worker.
+   */
+  private tickedMs = 0
+  /** The ticks go on until this value of `tickedMs`, by which every gap has run out. */
+  private tickUntilMs = 0
 
   constructor(options: WorkerWatchOptions) {
     this.options = options
@@ -86,14 +95,27 @@ export class WorkerWatch {
       return answer
     } finally {
       poller.openCount -= 1
-      poller.seenMs = systemClock.monotonicMs()
+      this.markSeen(poller)
     }
+  }
+
+  private markSeen(poller: Poller): void {
+    if (this.tickedMs >= this.tickUntilMs) this.scheduleTick()
+    poller.seenMs = this.tickedMs
+    this.tickUntilMs = this.tickedMs + pollGapMsMax
+  }
+
+  private scheduleTick(): void {
+    systemClock.after(tickMs, () => {
+      this.tickedMs += tickMs
+      if (this.tickedMs < this.tickUntilMs) this.scheduleTick()
+    })
   }
 
   /** Returns whether any outstanding work has been waited for less than `attemptWaitMs`. */
   isBusy(): boolean {
     const nowMs = systemClock.monotonicMs()
-    const names = [...this.listStreamWork(), ...this.listPollerWork(nowMs)]
+    const names = [...this.listStreamWork(), ...this.listPollerWork()]
     this.awaited = new Map(names.map((name) => [name, this.awaited.get(name) ?? nowMs]))
     return [...this.awaited.values()].some(
       (sinceMs) => nowMs - sinceMs < this.options.attemptWaitMs,
@@ -131,16 +153,16 @@ export class WorkerWatch {
     }
   }
 
-  private *listPollerWork(nowMs: number): Generator<string> {
+  private *listPollerWork(): Generator<string> {
     const machines = this.options.machines()
     for (const [name, poller] of this.pollers) {
-      if (poller.openCount > 0 || poller.leases.size > 0) poller.seenMs = nowMs
+      if (poller.openCount > 0 || poller.leases.size > 0) this.markSeen(poller)
       for (const [key, token] of poller.leases) {
         if (machines.some((one) => one.leaseTokenOf(one.readTask(key)?.number ?? 0) === token))
           yield `${key} ${token}`
         else poller.leases.delete(key)
       }
-      if (nowMs - poller.seenMs > pollGapMsMax) this.pollers.delete(name)
+      if (this.tickedMs - poller.seenMs >= pollGapMsMax) this.pollers.delete(name)
       else yield* this.listDueWork(poller.interests)
     }
   }
