@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from schedd import All, App, JobFailed, JobRun, NewJob, SchedulerError, chain, current_task, step
+from schedd._steps.plans import GRACE_SECONDS_MAX
 from schedd.testing import TestCluster
 
 WAIT = timedelta(seconds=60)
@@ -65,24 +66,26 @@ class ChainsTest(unittest.TestCase):
         self.assertEqual(handle.result(WAIT), ".py 14")
 
     def test_a_job_that_outlasts_its_pass_takes_up_its_slot_again(self) -> None:
-        states: queue.Queue[str] = queue.Queue()
+        seen: queue.Queue[tuple[str, set[str], float]] = queue.Queue()
 
         @self.app.job
         def linger() -> None:
-            slot = current_task()._slot
+            slot, began = current_task()._slot, time.monotonic()
             assert slot is not None
             with ThreadPoolExecutor() as pool:
                 pool.submit(contextvars.copy_context().run, step.sleep, "nap", "1000d")
             give_up = time.monotonic() + WAIT.total_seconds() / 2
-            states.put(slot._state)
-            while slot._state == "lent" and time.monotonic() < give_up:
+            while slot._state != "held" and time.monotonic() < give_up:
                 time.sleep(0.01)
-            states.put(slot._state)
+            seen.put((slot._state, set(slot._lender.keepers), time.monotonic() - began))
 
         self.cluster.run(self.app)
         linger.enqueue()
-        seen = [states.get(timeout=WAIT.total_seconds()) for _ in range(2)]
-        self.assertEqual(seen, ["lent", "held"])
+        state, keepers, seconds = seen.get(timeout=WAIT.total_seconds())
+        # The loan may be over before the job looks, but its recall makes the job a keeper.
+        self.assertEqual((state, keepers), ("held", {"linger"}))
+        # The loan lasts for the pass's grace and for one more. A stall can only prolong it.
+        self.assertGreater(seconds, 1.9 * GRACE_SECONDS_MAX)
 
     def test_a_signal_keeps_its_type_and_a_test_can_skip_to_its_timeout(self) -> None:
         deadline = self.cluster.now + timedelta(days=3)

@@ -52,6 +52,9 @@ function isAlive(pid: number): boolean {
 const waitForDeath = (trial: Trial, pids: readonly number[]): Promise<void> =>
   trial.waitFor('the processes have ended', () => !pids.some(isAlive))
 
+/** A timeout counts from the assignment, so it has to outlast a stall before the job begins. */
+const shortTimeout: TaskInput = { attemptTimeoutMs: 4_000 }
+
 const forking = { command: [process.execPath, join(import.meta.dirname, 'forking-main.ts')] }
 
 const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<void>>> = {
@@ -74,18 +77,21 @@ const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
     await waitForDeath(trial, pids)
   },
 
-  async 'a job is asked to stop, and then killed before its retry'(trial) {
-    const { client } = trial
-    startWorker(trial, { processes: 2, killAfter: '2s' })
-    const obeying = await runToEnd(trial, 'obey', { attemptTimeoutMs: 1_000 })
+  async 'a job that obeys its timeout keeps its process'(trial) {
+    startWorker(trial, { processes: 2, killAfter: '4m' })
+    const obeying = await runToEnd(trial, 'obey', shortTimeout)
     assert.doesNotMatch(obeying.lastError?.message ?? '', /killed/)
     // Its process lives on, even through the signal that systemd sends to all of a service.
     const [spared = Number.NaN] = listPids(trial, obeying.taskId)
     process.kill(spared, 'SIGTERM')
     assert.ok([await findPid(trial), await findPid(trial)].includes(spared))
+  },
 
+  async 'a job is asked to stop, and then killed before its retry'(trial) {
+    const { client } = trial
+    startWorker(trial, { processes: 2, killAfter: '2s' })
     const retry = { maxAttempts: 2, minBackoffMs: 100, maxBackoffMs: 100 }
-    const taskId = await enqueue(trial, 'block', { attemptTimeoutMs: 1_000, retry })
+    const taskId = await enqueue(trial, 'block', { ...shortTimeout, retry })
     const [first = 0] = await waitForBlock(trial, taskId)
     await waitForBlock(trial, taskId, 2)
     assert.ok(!isAlive(first), 'the retry overlaps the first attempt')
@@ -93,7 +99,7 @@ const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
     assert.match((await client.getTask(taskId)).lastError?.message ?? '', /its process was killed/)
     const [step] = await client.getTaskSteps(taskId)
     assert.deepEqual([step?.name, step?.state], ['compute', 'TIMED_OUT'])
-    assert.match(trial.log, /The job block may take 1 s/)
+    assert.match(trial.log, /The job block may take 4 s/)
 
     const cancelled = await enqueue(trial, 'block')
     const pids = await waitForBlock(trial, cancelled)
@@ -214,6 +220,10 @@ const cases: Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
     const second = await enqueue(trial, 'batch', { queue: 'batches', attemptTimeoutMs: 2_000 })
     // No worker runs this task. It ends once the other would have timed out.
     await runToEnd(trial, 'nobody', { startDeadlineMs: 4_000 })
+    await trial.client.waitTask(second, { states: ['READY'], timeoutMs: 180_000 })
+    assert.deepEqual(await trial.listOutcomes(second), [])
+    // The short timeout has served its purpose, and a stall could now use it up.
+    await trial.client.updateTask(second, { attemptTimeoutMs: 3_600_000 })
     trial.release()
     for (const id of [first, second])
       assert.deepEqual(await trial.waitForEnd(id), ['COMPLETED', 'SUCCEEDED'])
