@@ -24,6 +24,7 @@ export interface CronSyntax {
   readonly nearestWeekdays: readonly (number | 'L')[]
   /** If false, all days of the month have a `W`, and that field holds only a placeholder. */
   readonly hasPlainDays: boolean
+  readonly hasSeconds: boolean
   readonly hourIsWild: boolean
   readonly dayOfMonthIsStar: boolean
   readonly dayOfWeekIsStar: boolean
@@ -86,7 +87,8 @@ export function checkCron(text: string): CronSyntax {
     )
   }
   const atoms = splitFields(text)
-  if (atoms.length === 5) atoms.unshift('0')
+  const hasSeconds = atoms.length > 5
+  if (!hasSeconds) atoms.unshift('0')
   const { plain, nearestWeekdays } = splitNearestWeekdays(atoms[3] ?? '')
   const checked = atoms
     .slice(0, 6)
@@ -103,6 +105,7 @@ export function checkCron(text: string): CronSyntax {
     years,
     nearestWeekdays,
     hasPlainDays: plain !== undefined,
+    hasSeconds,
     hourIsWild: /[*?/]/.test(atoms[2] ?? '') || checked[2]?.values?.length === 24,
     dayOfMonthIsStar: /^[*?]/.test(atoms[3] ?? ''),
     dayOfWeekIsStar: /^[*?]/.test(atoms[5] ?? ''),

@@ -9,6 +9,8 @@ export type DayRule = 'EITHER' | 'BOTH'
 
 export interface CronFields {
   readonly seconds: readonly number[]
+  /** False if the expression has no field for seconds, which makes `seconds` only 0. */
+  readonly hasSeconds: boolean
   readonly minutes: readonly number[]
   readonly hours: readonly number[]
   readonly daysOfMonth: readonly number[]
@@ -63,6 +65,7 @@ function parseUncached(text: string, seed: string): CronFields {
   const oneIsStar = syntax.dayOfMonthIsStar || syntax.dayOfWeekIsStar
   return {
     seconds: parsed.second.values.map(Number),
+    hasSeconds: syntax.hasSeconds,
     minutes: parsed.minute.values.map(Number),
     hours: parsed.hour.values.map(Number),
     daysOfMonth: days.filter((day) => typeof day === 'number'),

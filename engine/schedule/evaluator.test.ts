@@ -127,6 +127,23 @@ describe('exclusions', () => {
     assert.ok(timesOf(spec, '2027-04-30T20:00Z', 6).includes('2027-05-04T10:10'))
   })
 
+  test('without a field for seconds cover whole minutes', () => {
+    // If this breaks, a schedule that began at 22:00:17 ignores "not on weekends".
+    const startMs = Date.parse('2027-04-30T22:00:17.250Z')
+    const after = '2027-04-30T23:00Z'
+    const excludeCron = ['* * * * SAT,SUN']
+    const intervals = [{ everyMs: 86_400_000, anchor: 'START', phaseMs: 0 }] as const
+    assert.equal(nextOf({ intervals, startMs, excludeCron }, after), '2027-05-03T22:00:17.250Z')
+    const rule = { rrules: ['FREQ=DAILY'], startMs: startMs - 250, excludeCron }
+    assert.equal(nextOf(rule, after), '2027-05-03T22:00:17.000Z')
+    const cron = ['*/20 * * * * *']
+    const [beforeTwo, atThree] = ['2027-05-03T01:59:50Z', '2027-05-03T03:00:00.000Z']
+    assert.equal(nextOf({ cron, excludeCron: ['* 2 * * *'] }, beforeTwo), atThree)
+    const second = '2027-05-03T02:00:20.000Z'
+    assert.equal(nextOf({ cron, excludeCron: ['0 * 2 * * *'] }, beforeTwo), second)
+    assert.equal(nextOf({ cron, excludeCron: ['@hourly'] }, beforeTwo), '2027-05-03T02:01:00.000Z')
+  })
+
   test('of most of a year do not hide the rest', () => {
     // If this breaks, the search gives up before the first allowed second.
     const exclude = { excludeCron: ['* * * * 1-11 *', '0-58 * * * * *'] }

@@ -19,7 +19,7 @@ import { MovedTimes } from './moved-times.ts'
 import { RruleError } from './rrule-syntax.ts'
 import { type Rule, buildRules, type RuleClock, ruleClocks, type WallRule } from './spec-rules.ts'
 import { checkSpec, type PlainSpec, SpecError } from './spec.ts'
-import { type Budget, createWallPattern, Exclusions, searchBudget } from './wall-times.ts'
+import { type Budget, createExclusionPattern, Exclusions, searchBudget } from './wall-times.ts'
 import type { Zone } from './zone.ts'
 
 /** Budget units for checking one day against the calendars. */
@@ -127,7 +127,7 @@ export class Evaluator {
     const { spec, seed, pins, clock } = source
     const checked = checkSpec(spec, seed)
     const { zone } = checked
-    const exclusions = new Exclusions(checked.excludeCron.map(createWallPattern))
+    const exclusions = new Exclusions(checked.excludeCron.map(createExclusionPattern))
     this.startMs = spec.startMs ?? 0
     this.anchorMs = spec.anchorMs ?? this.startMs
     const { isAnchored, originMs, ...all } = buildRules(spec, checked, exclusions)

@@ -55,6 +55,18 @@ export function createWallPattern(fields: CronFields): WallPattern {
   return pattern
 }
 
+const allSeconds = Array.from({ length: 60 }, (_, second) => second)
+
+/**
+ * An exclusion without a field for seconds covers whole minutes. Otherwise "not on weekends" would
+ * not hold for an interval that began at 22:00:17.
+ */
+export function createExclusionPattern(fields: CronFields): WallPattern {
+  const pattern = createWallPattern(fields)
+  if (fields.hasSeconds) return pattern
+  return { days: pattern.days, times: createProduct({ ...fields, seconds: allSeconds }) }
+}
+
 /**
  * All exclusions of a schedule. There may be at most 31, so that a bit mask can select among them.
  */

@@ -461,7 +461,9 @@ export interface ScheduleTimes {
   readonly rrules?: string | readonly string[]
   /** Single times. At most 1000. */
   readonly times?: readonly TimeInput[]
-  /** Cron expressions for times to exclude. At most 16. */
+  /**
+   * Cron expressions for times to exclude. One without seconds covers whole minutes. At most 16.
+   */
   readonly excludeCron?: string | readonly string[]
   /** Single times to exclude. At most 1000. */
   readonly excludeTimes?: readonly TimeInput[]
@@ -2430,7 +2432,9 @@ export interface ScheduleSpec {
   readonly rrules: readonly string[]
   /** Single times. At most 1000. */
   readonly times: readonly Date[]
-  /** Cron expressions for times to exclude. At most 16. */
+  /**
+   * Cron expressions for times to exclude. One without seconds covers whole minutes. At most 16.
+   */
   readonly excludeCron: readonly string[]
   /** Single times to exclude. At most 1000. */
   readonly excludeTimes: readonly Date[]

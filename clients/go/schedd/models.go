@@ -1064,7 +1064,7 @@ type ScheduleSpec struct {
 	RRules []string `api:"rrules"`
 	// Single times. At most 1000.
 	Times []time.Time
-	// Cron expressions for times to exclude. At most 16.
+	// Cron expressions for times to exclude. One without seconds covers whole minutes. At most 16.
 	ExcludeCron []string
 	// Single times to exclude. At most 1000.
 	ExcludeTimes []time.Time

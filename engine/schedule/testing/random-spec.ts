@@ -112,7 +112,7 @@ function randomPattern(prng: Prng, purpose: 'rule' | 'exclusion'): OraclePattern
     ? list(prng, [0, 1, 30, 59])
     : purpose === 'exclusion' && prng.chance({ numerator: 1, denominator: 2 })
       ? everything('*', 0, 59)
-      : { ...list(prng, [0]), text: '' }
+      : { ...(purpose === 'exclusion' ? everything('*', 0, 59) : list(prng, [0])), text: '' }
   const minute = randomField(prng, { min: 0, max: 59, favourites: [0, 15, 30, 45, 59, 5] })
   const hour = randomField(prng, { min: 0, max: 23, favourites: changeHours })
   const month = randomMonth(prng)

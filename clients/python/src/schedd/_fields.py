@@ -150,7 +150,8 @@ class TimeFields(TypedDict, total=False):
     times: Sequence[datetime]
     """Single times. At most 1000."""
     exclude_cron: Sequence[str]
-    """Cron expressions for times to exclude. At most 16."""
+    """Cron expressions for times to exclude. One without seconds covers whole minutes. At most
+    16."""
     exclude_times: Sequence[datetime] | Sequence[datetime | date]
     """Single times to exclude. A `date` means that whole day. At most 1000."""
     calendars: Sequence[models.CalendarUse]

@@ -886,7 +886,8 @@ class ScheduleSpec:
     times: Sequence[datetime] = field(default_factory=list)
     """Single times. At most 1000."""
     exclude_cron: Sequence[str] = field(default_factory=list)
-    """Cron expressions for times to exclude. At most 16."""
+    """Cron expressions for times to exclude. One without seconds covers whole minutes. At most
+    16."""
     exclude_times: Sequence[datetime] = field(default_factory=list)
     """Single times to exclude. At most 1000."""
     calendars: Sequence[CalendarUse] = field(default_factory=list)
