@@ -105,6 +105,11 @@ export class CountedCluster {
     )
   }
 
+  /** The rows that scans of a known length have asked the state stores for. */
+  get scannedRowCount(): number {
+    return this.cluster.machines.reduce((total, { disk }) => total + disk.rows.firstPageRowCount, 0)
+  }
+
   counts(): Counts {
     const sum = (of: (machine: VirtualMachine) => number): number =>
       this.cluster.machines.reduce((total, machine) => total + of(machine), 0)

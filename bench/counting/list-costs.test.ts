@@ -39,13 +39,19 @@ test('a list of schedules has full pages, and reads few records beyond them', as
   await create(spread)
 
   await t.test('if the ids are spread over the shards', async () => {
-    // Only the first page is counted, because its reads leave records in the shards' caches.
-    const before = cluster.counts().reads
+    const before = cluster.scannedRowCount
     await sendAllRequests(cluster, 'ScheduleService/ListSchedules', [{ pageSize }])
-    const reads = cluster.counts().reads - before
+    const reads = cluster.scannedRowCount - before
     t.diagnostic(`${reads} reads`)
     assert.ok(reads >= pageSize && reads <= readsPerPageMax, `${reads} reads for one page`)
     assert.deepEqual(await listPages(cluster, {}), splitIntoPages(spread))
+  })
+
+  await t.test('if they are ordered by their next run, which reads each of them once', async () => {
+    const before = cluster.counts().reads
+    const pages = await listPages(cluster, { orderBy: 'next_run_time' })
+    assert.equal(cluster.counts().reads - before, 0, 'point reads besides the scans')
+    assert.deepEqual(pages, splitIntoPages(spread))
   })
 
   await t.test('if one shard has all the schedules of a page', async () => {

@@ -28,6 +28,8 @@ export class StateRows extends SortedRows {
   readCount = 0
   /** The number of rows that reads of any kind have returned, including scans. */
   returnedCount = 0
+  /** The sum of the scans' `firstPageRows`. LevelDB reads only these at first; we read whole pages. */
+  firstPageRowCount = 0
 
   override apply(batch: StateBatch): void {
     this.changeCount += batch.size
@@ -142,6 +144,11 @@ export class FaultyStateStore extends MemoryStateStore {
     const values = await super.getMany(keys)
     if (keys.length > 0) await this.seek?.()
     return values
+  }
+
+  override scan(range: Parameters<StateStore['scan']>[0]): ReturnType<StateStore['scan']> {
+    this.disk.firstPageRowCount += range.firstPageRows ?? 0
+    return super.scan(range)
   }
 
   override view(): ReadView {

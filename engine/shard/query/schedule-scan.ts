@@ -28,8 +28,12 @@ export async function scanSchedules(
   const range = { ...keys.scheduleRange(group, bounds), firstPageRows: limit }
   for await (const page of store.scan({ ...range, priority: 'scan' })) {
     for (const row of page) {
-      const { key } = decodeSchedule(row.value)
-      const schedule = machine.readSchedule(key)
+      const stored = decodeSchedule(row.value)
+      const { key } = stored
+      // The machine may have a newer record, or know of a deletion. For any other schedule it would
+      // only read this row again, and evict a record that is due soon to cache it.
+      const isInMemory = machine.ahead.isInMemory('schedule', key)
+      const schedule = isInMemory ? machine.readSchedule(key) : stored
       if (schedule !== undefined) {
         schedules.push(schedule)
         bytes += scheduleBytes(schedule)
