@@ -90,6 +90,7 @@ function timesEvery(everyMs: number): ScheduleTimes {
   )
   return {
     evaluator,
+    jitter: { maxMs: 0, isRandom: false },
     jitterMs: () => 0,
     stored: { jitter: { maxMs: 0 } } as never,
     encodeTimes: () => specOf(everyMs),

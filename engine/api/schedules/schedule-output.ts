@@ -183,9 +183,8 @@ function computeNextOccurrenceDueMs(
 ): number {
   const nextNominalMs = findNextRunnableMs(schedule, times)
   if (nextNominalMs === 0) return 0
-  const jitter = times?.stored.jitter
   // Random jitter is not known in advance, so it is left out.
-  if (times === undefined || jitter?.isRandom === true) return nextNominalMs
+  if (times === undefined || times.jitter.isRandom) return nextNominalMs
   return nextNominalMs + times.jitterMs(nextNominalMs)
 }
 

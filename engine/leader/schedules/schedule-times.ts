@@ -72,6 +72,8 @@ export const plainSources: TimeSources = {
 
 export interface ScheduleTimes {
   readonly stored: StoredSchedule
+  /** The same as `stored.jitter`, but reading it does not decode the definition. */
+  readonly jitter: StoredSchedule['jitter']
   readonly evaluator: Evaluator
   /** The generation of the calendars at compilation. It is absent if the schedule uses none. */
   readonly generation?: number | undefined
@@ -118,7 +120,7 @@ export class ScheduleCache {
       this.store(name, known)
     }
     if (life?.pinnedDays) known = { ...known, evaluator: known.evaluator.withPins(life.pinnedDays) }
-    return new LazyTimes(spec, known, createJitter(key, jitter, this.sources))
+    return new LazyTimes(spec, known, jitter, createJitter(key, jitter, this.sources))
   }
 
   isCurrent({ generation }: Pick<ScheduleTimes, 'generation'>): boolean {
@@ -158,14 +160,21 @@ function estimateBytes({ message: { spec } }: StoredSchedule): number {
 class LazyTimes implements ScheduleTimes {
   readonly evaluator: Evaluator
   readonly generation: number | undefined
+  readonly jitter: ScheduleTimes['jitter']
   readonly jitterMs: ScheduleTimes['jitterMs']
   private readonly spec: Uint8Array
   private decoded: StoredSchedule | undefined
 
-  constructor(spec: Uint8Array, compiled: Compiled, jitterMs: ScheduleTimes['jitterMs']) {
+  constructor(
+    spec: Uint8Array,
+    compiled: Compiled,
+    jitter: ScheduleTimes['jitter'],
+    jitterMs: ScheduleTimes['jitterMs'],
+  ) {
     this.spec = spec
     this.evaluator = compiled.evaluator
     this.generation = compiled.generation
+    this.jitter = jitter
     this.jitterMs = jitterMs
   }
 
@@ -191,6 +200,7 @@ export function compileScheduleTimes(
   const calendarOf = (id: string): PlainCalendar | undefined => calendars.calendar(namespace, id)
   return {
     stored,
+    jitter: stored.jitter,
     evaluator: compileSpec(toPlainSpec(spec, stored, calendarOf), key),
     generation: spec.calendars.length > 0 ? calendars.generation : undefined,
     jitterMs: createJitter(key, stored.jitter, sources),
