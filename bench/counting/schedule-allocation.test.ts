@@ -5,9 +5,12 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
+import { compileScheduleFilter } from '#engine/api/schedules/schedule-filter'
 import { nextRunMs } from '#engine/api/schedules/schedule-output'
 import { ScheduleFixture } from '#engine/api/testing/schedule-fixture'
+import { Violations } from '#engine/kernel/violations'
 import { plainSources, ScheduleCache } from '#engine/leader/schedules/schedule-times'
+import { wholeMessage } from '#proto'
 import { allocatedBytes } from './allocation.ts'
 
 // Code that V8 does not optimise always allocates the same amount.
@@ -45,4 +48,11 @@ test('finding the next run does not decode the definition', async (t) => {
   const { schedule, context } = await storeSchedule(t)
   const nowMs = context.clock.wallMs()
   assertAllocatesAtMost(t, 3_000, () => nextRunMs(schedule, context.cache.timesOf(schedule), nowMs))
+})
+
+test('a filter by state does not decode the definition', async (t) => {
+  const { schedule, context } = await storeSchedule(t)
+  const filter = wholeMessage('ScheduleFilter', { states: ['SCHEDULE_STATE_ACTIVE'] })
+  const matches = compileScheduleFilter(context, new Violations(), filter)
+  assertAllocatesAtMost(t, 500, () => matches(schedule))
 })

@@ -3,7 +3,7 @@
 import { parseSelector } from '#engine/kernel/label-selector'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import { type RowFilter, rowMatches, buildScheduleRow } from '#engine/shard/query/schedule-rows'
+import { type RowFilter, scheduleMatches } from '#engine/shard/query/schedule-rows'
 import type { ScheduleRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { checkTargetFilter } from '../tasks/reads/filter-input.ts'
@@ -22,8 +22,7 @@ export function compileScheduleFilter(context: TimesContext, v: Violations, filt
   const ofRows = buildRowFilter(v, filter)
   if (overdueMs !== undefined && overdueMs < 0) v.add('filter.overdue_by', 'must not be negative')
   const checks: Match[] = []
-  if (Object.keys(ofRows).length > 0)
-    checks.push((one) => rowMatches(ofRows, buildScheduleRow(one)))
+  if (Object.keys(ofRows).length > 0) checks.push((one) => scheduleMatches(ofRows, one))
   if (fromMs !== undefined || untilMs !== undefined) {
     checks.push((schedule) => {
       const nextMs = nextRunMs(schedule, tryCompileTimes(context, schedule), nowMs)

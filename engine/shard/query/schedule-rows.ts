@@ -7,6 +7,8 @@ import { decodeSchedule } from '../codec/schedule-spec.ts'
 import { decodeSpec } from '../codec/task-spec.ts'
 import { targetOf } from './failure-cause.ts'
 
+type Labels = Readonly<Record<string, string>>
+
 export interface ScheduleRow {
   readonly key: string
   readonly state: 'ACTIVE' | 'PAUSED' | 'COMPLETED'
@@ -19,7 +21,7 @@ export interface ScheduleRow {
    * stay the same.
    */
   readonly target: string
-  readonly labels: Readonly<Record<string, string>>
+  readonly labels: Labels
   readonly number: number
   readonly version: number
 }
@@ -42,9 +44,25 @@ export type RowOrder = 'schedule_id' | 'create_time' | 'update_time' | 'failing_
  * Builds a schedule's row. `before` is the key's previous row, whose decoded fields may be reused.
  */
 export function buildScheduleRow(schedule: ScheduleRecord, before?: ScheduleRow): ScheduleRow {
+  const { number, version } = schedule
+  const same = before?.number === number && before.version === version ? before : undefined
+  const target = same?.target ?? decodeTarget(schedule)
+  return toRow(schedule, target, same?.labels ?? decodeLabels(schedule))
+}
+
+/** Tests a schedule that has no row, and decodes only what the filter asks about. */
+export function scheduleMatches(filter: RowFilter, schedule: ScheduleRecord): boolean {
+  const target = filter.target === undefined ? '' : decodeTarget(schedule)
+  const labels = filter.labels === undefined ? {} : decodeLabels(schedule)
+  return rowMatches(filter, toRow(schedule, target, labels))
+}
+
+const decodeTarget = ({ template }: ScheduleRecord): string => targetOf(decodeSpec(template.spec))
+const decodeLabels = ({ spec }: ScheduleRecord): Labels => decodeSchedule(spec).message.labels
+
+function toRow(schedule: ScheduleRecord, target: string, labels: Labels): ScheduleRow {
   const { key, number, version, template, createdAtMs, updatedAtMs } = schedule
   const { isExhausted, failuresInRow } = lifeOf(schedule)
-  const same = before?.number === number && before.version === version ? before : undefined
   return {
     key,
     state: isExhausted ? 'COMPLETED' : schedule.paused ? 'PAUSED' : 'ACTIVE',
@@ -52,8 +70,8 @@ export function buildScheduleRow(schedule: ScheduleRecord, before?: ScheduleRow)
     createdAtMs,
     updatedAtMs,
     queue: template.queue,
-    target: same?.target ?? targetOf(decodeSpec(template.spec)),
-    labels: same?.labels ?? decodeSchedule(schedule.spec).message.labels,
+    target,
+    labels,
     number,
     version,
   }
