@@ -4,7 +4,14 @@
 
 import { scanSchedules } from '../query/schedule-scan.ts'
 import type { TaskSource } from '../query/task-scan.ts'
-import { idOf, lifeOf, type Machine, occurrenceKey, siblingKey } from '#machine'
+import {
+  idOf,
+  lifeOf,
+  type Machine,
+  occurrenceKey,
+  type ScheduleRecord,
+  siblingKey,
+} from '#machine'
 import { type FailureSample, buildFailureSample } from './failure-samples.ts'
 
 /** The maximum number of schedules named per queue and kind of trouble. The rest are counted. */
@@ -67,7 +74,8 @@ export class ScheduleTroubles {
         limit: schedulesPerPageMax,
       }
       const page = await scanSchedules(source, query)
-      for (const { key } of page.schedules) this.note(source.machine, key)
+      // A schedule that gets into trouble after the scan has read it is noted for its event.
+      for (const { key } of page.schedules.filter(isPausedOrFailing)) this.note(source.machine, key)
       afterId = page.nextAfterId
       yield
     }
@@ -114,16 +122,20 @@ function addToGroup<Named, Group extends ScheduleGroup<Named>>(
   if (group.count <= schedulesNamedMax) group.named.push(named)
 }
 
+function isPausedOrFailing(schedule: ScheduleRecord): boolean {
+  const { failuresInRow, endedAtMs } = lifeOf(schedule)
+  // An ended schedule is not reported as failing. Its last run is an ordinary dead letter.
+  return schedule.paused || (failuresInRow > 0 && endedAtMs === 0)
+}
+
 function detectTrouble(
   machine: Machine,
   key: string,
   known: { readonly before: Trouble | undefined; readonly failedKey: string | undefined },
 ): Trouble | undefined {
   const schedule = machine.readSchedule(key)
-  if (schedule === undefined) return undefined
-  const { pause, failuresInRow, lastTaskMs, lastEndMs, endedAtMs } = lifeOf(schedule)
-  // An ended schedule is not reported as failing. Its last run is an ordinary dead letter.
-  if (!schedule.paused && (failuresInRow === 0 || endedAtMs > 0)) return undefined
+  if (schedule === undefined || !isPausedOrFailing(schedule)) return undefined
+  const { pause, failuresInRow, lastTaskMs, lastEndMs } = lifeOf(schedule)
   const { before } = known
   const failedKey = known.failedKey ?? before?.failedKey ?? occurrenceKey(key, lastTaskMs)
   const run = failuresInRow === 0 ? undefined : machine.peekTask(failedKey)
