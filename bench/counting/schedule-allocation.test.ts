@@ -5,12 +5,13 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
+import { hashRequest } from '#engine/api/request/request-content'
 import { compileScheduleFilter } from '#engine/api/schedules/schedule-filter'
 import { nextRunMs } from '#engine/api/schedules/schedule-output'
 import { ScheduleFixture } from '#engine/api/testing/schedule-fixture'
 import { Violations } from '#engine/kernel/violations'
 import { plainSources, ScheduleCache } from '#engine/leader/schedules/schedule-times'
-import { wholeMessage } from '#proto'
+import { apiCodec, wholeMessage } from '#proto'
 import { allocatedBytes } from './allocation.ts'
 
 // Code that V8 does not optimise always allocates the same amount.
@@ -55,4 +56,10 @@ test('a filter by state does not decode the definition', async (t) => {
   const filter = wholeMessage('ScheduleFilter', { states: ['SCHEDULE_STATE_ACTIVE'] })
   const matches = compileScheduleFilter(context, new Violations(), filter)
   assertAllocatesAtMost(t, 500, () => matches(schedule))
+})
+
+test('hashing a request does not copy it', (t) => {
+  const codec = apiCodec('CreateScheduleRequest')
+  const decoded = codec.decode(codec.encode(request))
+  assertAllocatesAtMost(t, 8_000, () => hashRequest(decoded))
 })

@@ -21,12 +21,23 @@ export function hash53(text: string): number {
  * client may recompute from the current time.
  */
 export function hashContent(...parts: readonly unknown[]): number {
-  let bits = 0x811c9dc5 | 0
+  let bits = contentSeed
   for (const part of parts) bits = hashValue(bits, part)
-  return mix(bits) & 0x1fffff
+  return finishContent(bits)
 }
 
-function hashValue(bits: number, value: unknown): number {
+/** `holder` is the name of the field that holds the field's message, or the list of them. */
+export type IsOmitted = (holder: string, name: string, value: unknown) => boolean
+
+/** Returns what `hashContent` would for a copy of the message without the omitted fields. */
+export function hashContentExcept(holder: string, message: object, isOmitted: IsOmitted): number {
+  return finishContent(hashValue(contentSeed, message, holder, isOmitted))
+}
+
+const contentSeed = 0x811c9dc5 | 0
+const finishContent = (bits: number): number => mix(bits) & 0x1fffff
+
+function hashValue(bits: number, value: unknown, holder = '', isOmitted?: IsOmitted): number {
   if (typeof value === 'string') return hashScalar(bits, 'string', value)
   if (typeof value !== 'object' || value === null) {
     return hashScalar(bits, typeof value, String(value))
@@ -34,7 +45,12 @@ function hashValue(bits: number, value: unknown): number {
   if (value instanceof Uint8Array) return hashBytes(bits, value)
   let h = Math.imul(bits ^ 0x7b, 0x01000193)
   const parts = value as Readonly<Record<string, unknown>>
-  for (const key of listHashedKeys(parts)) h = hashValue(hashScalar(h, 'string', key), parts[key])
+  const isList = Array.isArray(value)
+  for (const key of listHashedKeys(parts)) {
+    const part = parts[key]
+    if (isOmitted?.(holder, key, part) === true) continue
+    h = hashValue(hashScalar(h, 'string', key), part, isList ? holder : key, isOmitted)
+  }
   return h
 }
 

@@ -4,7 +4,7 @@
 // that do not use it. During a rolling upgrade, a retry that reaches a node of the other version
 // would then be refused although its write was applied. Newer fields therefore count only if set.
 
-import { hashContent } from '#engine/kernel/hash'
+import { hashContentExcept } from '#engine/kernel/hash'
 
 /** The fields that 0.8.0 lacked, by the name of the field that holds their message. */
 const newerFields: ReadonlyMap<string, readonly string[]> = new Map([
@@ -24,17 +24,11 @@ export function hashRequest(request: object): number {
   // Deletes have always had `force`, while redrives and reruns have got it later.
   const { force, ...unforced } = request as { readonly force?: boolean }
   const keepsForce = force === true || 'allowMissing' in request
-  return hashContent(dropUnsetNewerFields('request', keepsForce ? request : unforced))
+  return hashContentExcept('request', keepsForce ? request : unforced, isUnsetNewerField)
 }
 
-function dropUnsetNewerFields(holder: string, value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
-  if (Array.isArray(value)) return value.map((item) => dropUnsetNewerFields(holder, item))
-  const newer = newerFields.get(holder) ?? []
-  const kept = Object.entries(value).filter(
-    ([name, field]) => !newer.includes(name) || isSet(field),
-  )
-  return Object.fromEntries(kept.map(([name, field]) => [name, dropUnsetNewerFields(name, field)]))
+function isUnsetNewerField(holder: string, name: string, field: unknown): boolean {
+  return !isSet(field) && newerFields.get(holder)?.includes(name) === true
 }
 
 /** A 64-bit integer is decoded as a string, so its zero is truthy. */
