@@ -79,11 +79,10 @@ async function exportAll(session: Session, options: Options<typeof exportOptions
     } while (pageToken !== '')
   }
   const { joinKeySlices } = await import('#sdk')
-  const resources: Resource__Output[] = []
-  for await (const resource of joinKeySlices(exported())) resources.push(resource)
+  // Import lazily, so that other commands do not load the YAML library.
   const { formatResources } = await import('../resource-files/resource-text.ts')
   const format = output === 'json' || output === 'jsonl' ? output : 'yaml'
-  session.out.line(await formatResources(resources, format))
+  session.out.line(await formatResources(joinKeySlices(exported()), format))
 }
 
 async function apply(session: Session, options: ApplyOptions): Promise<void> {

@@ -81,22 +81,46 @@ function readItem({ source, node }: Item, meantAt: MeantAt): Omit<ParsedResource
 
 const heading = 'resources:\n'
 
+export type DocumentFormat = 'yaml' | 'json' | 'jsonl'
+
 /** Formats resources, given in the API's JSON, as one document with a `resources` list. */
 export function formatResourceDocument(
   resources: readonly unknown[],
-  format: 'yaml' | 'json' | 'jsonl',
+  format: DocumentFormat,
 ): string {
-  const all = { resources: resources.map(makePayloadsReadable) }
-  if (format !== 'yaml') return JSON.stringify(all, null, format === 'json' ? 2 : 0)
-  if (resources.length === 0) return 'resources: []'
+  const document = new ResourceDocument(format)
+  for (const resource of resources) document.add(resource)
+  return document.toString()
+}
+
+/** Builds such a document from one resource at a time. */
+export class ResourceDocument {
+  readonly #format: DocumentFormat
+  /** The text of each resource for YAML, and otherwise its value. */
+  readonly #items: unknown[] = []
+
+  constructor(format: DocumentFormat) {
+    this.#format = format
+  }
+
+  add(resource: unknown): void {
+    const readable = makePayloadsReadable(resource)
+    this.#items.push(this.#format === 'yaml' ? formatYamlItem(readable) : readable)
+  }
+
+  toString(): string {
+    const [format, resources] = [this.#format, this.#items]
+    if (format !== 'yaml') return JSON.stringify({ resources }, null, format === 'json' ? 2 : 0)
+    return resources.length === 0 ? 'resources: []' : (heading + resources.join('')).trimEnd()
+  }
+}
+
+function formatYamlItem(resource: unknown): string {
   // The library's syntax tree for all resources of a large cluster would take a GiB. Equal objects
   // do not become YAML aliases, so that users can edit each one separately.
   // Without `directives: false`, it would search each tree for tags, of which there are none.
   const options = { lineWidth: 0, aliasDuplicateObjects: false, directives: false }
-  const items = all.resources.map((resource) =>
-    stringify({ resources: [resource] }, options).slice(heading.length),
-  )
-  return (heading + items.join('')).trimEnd()
+  return stringify({ resources: [resource] }, options).slice(heading.length)
 }
 
 /** A document is a list, has a `resources` key, or is a single resource. */

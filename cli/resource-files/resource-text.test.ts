@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import * as fc from '#fast-check'
-import { apiCodec, internalRoot, type MessageInputs } from '#proto'
+import { apiCodec, apiLimits, internalRoot, type MessageInputs } from '#proto'
 import { messageArbitrary } from '#proto/random-messages'
 import { readResources } from './resource-files.ts'
 import { formatResources } from './resource-text.ts'
@@ -40,6 +40,27 @@ test('any resource is the same once it was written and read', async () => {
     },
   )
   await fc.assert(property, { numRuns: 150 })
+})
+
+test('resources are formatted while later ones are being fetched', async () => {
+  const count = 1_000
+  const formatted = new Set<number>()
+  let backlogMax = 0
+  async function* fetchAll(): AsyncGenerator<Resource> {
+    for (let at = 0; at < count; at += 1) {
+      backlogMax = Math.max(backlogMax, at - formatted.size)
+      yield {
+        get queue() {
+          formatted.add(at)
+          return { queueId: `q${at}` }
+        },
+      }
+    }
+  }
+  const text = await formatResources(fetchAll(), 'yaml')
+  assert.equal(text.match(/queueId/g)?.length, count)
+  // A whole page is fetched ahead, but formatting does not wait for the last one.
+  assert.ok(backlogMax >= apiLimits.pageSizeDefault && backlogMax < count / 2, `${backlogMax}`)
 })
 
 test('payloads are readable where text or JSON is exactly the same bytes', async () => {
