@@ -1,8 +1,10 @@
-"""If this breaks, modules of the package depend on each other in a cycle."""
+"""If this breaks, modules of the package depend on each other in a cycle, or load too early."""
 
 import ast
 import graphlib
 import importlib.util
+import subprocess
+import sys
 import unittest
 from collections.abc import Collection, Iterator
 from pathlib import Path
@@ -31,6 +33,11 @@ def find_imports(path: Path, modules: Collection[str]) -> Iterator[str]:
                 yield submodule if submodule in modules else source
 
 
+def run_fresh(code: str) -> str:
+    command = [sys.executable, "-B", "-c", code]
+    return subprocess.check_output(command, cwd=PACKAGE.parent, text=True)
+
+
 class ImportsTest(unittest.TestCase):
     def test_there_are_no_cycles(self) -> None:
         paths = {to_module_name(path): path for path in PACKAGE.rglob("*.py")}
@@ -38,3 +45,12 @@ class ImportsTest(unittest.TestCase):
         self.assertIn("schedd._jobs.job", graph["schedd._jobs.app"])
         # This raises a CycleError that lists the modules of the cycle.
         graphlib.TopologicalSorter(graph).prepare()
+
+    def test_the_blocking_client_loads_no_jobs_and_no_async_client(self) -> None:
+        loaded = run_fresh("import sys; from schedd import Client; print(*sys.modules)").split()
+        unused = ("schedd._async", "schedd._jobs")
+        self.assertEqual([name for name in loaded if name.startswith(unused)], [])
+
+    def test_the_package_gives_all_its_names_and_its_models(self) -> None:
+        code = "import schedd; schedd.models.Task; schedd.step.run; from schedd import *"
+        self.assertEqual(run_fresh(code), "")
