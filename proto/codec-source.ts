@@ -180,7 +180,7 @@ function encodeRepeated(field: protobuf.Field, context: Context): string {
 }
 
 /** Generates the condition that skips a zero value. It is not used for oneof members. */
-function zeroTest(field: protobuf.Field): string {
+export function zeroTest(field: protobuf.Field): string {
   if (field.resolvedType instanceof protobuf.Enum) {
     return ` && v !== 0 && v !== ${JSON.stringify(field.resolvedType.valuesById[0])}`
   }

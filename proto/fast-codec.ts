@@ -127,6 +127,14 @@ export const codecRuntime = {
     else writer.uint64(long)
   },
 
+  /** Returns the digits that a decoder reads after `writeLong`. */
+  formatLong(value: unknown, signed: boolean): string {
+    const long = toWritableLong(value)
+    if (typeof long === 'number' && long >= 0) return formatNumber(long)
+    const { low, high } = typeof long === 'number' ? splitBigInt(BigInt(long)) : long
+    return joinLong(low >>> 0, high >>> 0, signed).toString()
+  },
+
   isZeroLong: (value: unknown): boolean => value === 0 || value === '0' || value === 0n,
 
   enumName: (names: Readonly<Record<number, string>>, value: number): string | number =>

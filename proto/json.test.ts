@@ -81,6 +81,23 @@ test('JSON keeps unusual keys and numbers, and one member of a oneof', () => {
   assert.equal(JSON.stringify(toJson('Task', task)), expected)
 })
 
+test('a message has the same JSON in every form that the encoder takes', () => {
+  const tasks = [
+    { version: 2n ** 63n, priority: '-3', state: 2 },
+    { version: { low: -1, high: 5 }, payload: 'eyJhIjoxfQ==', labels: {} },
+    { version: -1, payload: Uint8Array.of(1, 2, 3, 4).subarray(1) },
+    { createTime: {}, endTime: { seconds: '-1', nanos: 1_000 }, delay: { nanos: -5 } },
+  ] as never[]
+  const type = schemaRoot().lookupType('sched.v1.Task')
+  for (const task of tasks) {
+    const expected = protojson.toJsonString(type, type.decode(apiCodec('Task').encode(task)))
+    assert.equal(JSON.stringify(toJson('Task', task)), expected)
+  }
+  assert.deepEqual(toJson('Task', { taskId: 'a\uD800' }), { taskId: 'a\uFFFD' })
+  assert.throws(() => toJson('Task', { endTime: { seconds: 3e11 } }), /out of range/)
+  assert.throws(() => toJson('Task', { delay: { seconds: 1, nanos: -1 } }), /out of range/)
+})
+
 test('names are taken in either spelling', () => {
   assert.equal(fromJson('Task', { task_id: 'a' }).taskId, 'a')
   assert.equal(fromJson('Task', { taskId: 'a' }).taskId, 'a')

@@ -4,7 +4,7 @@
 
 import type { MessageInputs, MessageOutputs } from './gen/types.ts'
 import { type JsonProblem, JsonProblems, type JsonValue, parseMessage } from './json-input.ts'
-import { decodeToJson } from './json-output.ts'
+import { messageToJson } from './json-output.ts'
 import { apiCodec, type MessageName, messageType } from './schema.ts'
 
 /** The canonical JSON of a message. `emptyLists` keeps empty top-level lists: `{"tasks":[]}`. */
@@ -14,8 +14,7 @@ export function toJson<Name extends MessageName>(
   { emptyLists = false } = {},
 ): JsonValue {
   const type = messageType(name)
-  // Encoding first normalizes longs and enums, in whichever form the caller gave them.
-  const json = decodeToJson(type, apiCodec(name).encode(message))
+  const json = messageToJson(type, message)
   if (!emptyLists) return json
   const lists: Record<string, JsonValue> = {}
   for (const field of type.fieldsArray) {
