@@ -113,8 +113,11 @@ function withValue(into: Message, key: string, value: unknown): Message {
   return value === undefined ? others : { ...others, [key]: value }
 }
 
-export const camelCase = (name: string): string =>
-  name.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
+export function camelCase(name: string): string {
+  // Most names of a request are in camel case already, and the replacement is slow even for those.
+  if (!name.includes('_')) return name
+  return name.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
+}
 
 export const snakeCase = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)

@@ -1,4 +1,4 @@
-// Lenient JSON input: converts it to the message fields that protobufjs's `fromObject` takes.
+// Lenient JSON input: converts it to the message fields that our encoder takes.
 // The ProtoJSON reader of protobufjs is not used, because it stops at the first error, names the
 // type instead of the path, and renames map keys in update masks.
 //   PROTO-7. Problems are reported together, up to 20, each with its path as the caller wrote it.
@@ -182,7 +182,7 @@ function parseSingleValue(field: protobuf.Field, value: JsonValue, position: Pos
 }
 
 function parseEnum(type: protobuf.Enum, value: JsonValue, position: Position): Plain {
-  if (typeof value === 'number') return value
+  if (typeof value === 'number') return parseNumber(value, position, 'int32')
   const names = Object.keys(type.values)
   if (typeof value !== 'string') {
     const reading = readChoice('', names)
@@ -235,20 +235,18 @@ function parseNumber(value: JsonValue, position: Position, type: string): Plain 
   if (typeof value !== 'number' && !isText)
     return addProblem(position, `${quoteInput(value)} is not ${what}`)
   const number = Number(value)
-  const [min, max] = getNumericRange(type)
-  if (!isFloat && !Number.isInteger(number))
-    return addProblem(position, `${quoteInput(value)} is not ${what}`)
-  if (!(number >= min && number <= max))
-    return addProblem(position, `${quoteInput(value)} is out of range`)
-  // Keep a string as it is, so that a 64-bit number loses no digits.
-  return typeof value === 'string' ? value.trim() : value
+  if (isFloat && !Number.isNaN(number)) return number
+  if (!Number.isInteger(number)) return addProblem(position, `${quoteInput(value)} is not ${what}`)
+  // Only the text has all digits of a 64-bit number.
+  const exact = BigInt(isText && !/[.eE]/.test(value) ? value : number)
+  if (!fitsType(exact, type)) return addProblem(position, `${quoteInput(value)} is out of range`)
+  return Number.isSafeInteger(number) ? number : exact
 }
 
-function getNumericRange(type: string): readonly [number, number] {
-  if (type === 'double' || type === 'float') return [-Infinity, Infinity]
+function fitsType(integer: bigint, type: string): boolean {
   const bits = type.endsWith('64') ? 64 : 32
-  if (/^(?:uint|fixed)/.test(type)) return [0, 2 ** bits - 1]
-  return [-(2 ** (bits - 1)), 2 ** (bits - 1) - 1]
+  const isUnsigned = /^(?:uint|fixed)/.test(type)
+  return integer === (isUnsigned ? BigInt.asUintN(bits, integer) : BigInt.asIntN(bits, integer))
 }
 
 const wellKnown: Readonly<Record<string, (value: JsonValue, position: Position) => Plain>> = {

@@ -144,6 +144,16 @@ test('all that is wrong is told by its place, with what is valid', () => {
   for (const [field, pattern] of Object.entries(expected)) assert.match(told[field] ?? '', pattern)
 })
 
+test('a whole number is taken exactly, or else refused', () => {
+  const versions = { '1e3': '1000', ' +7 ': '7', '18446744073709551615': '18446744073709551615' }
+  for (const [version, expected] of Object.entries(versions))
+    assert.equal(fromJson('Task', { version }).version, expected)
+  assert.equal(fromJson('Task', { version: 2 ** 60 }).version, '1152921504606846976')
+  for (const version of [-1, 2 ** 64, '18446744073709551616'])
+    assert.match(problemsOf('Task', { version })['version'] ?? '', /is out of range/)
+  assert.match(problemsOf('Task', { state: 1.5 })['state'] ?? '', /is not a whole number/)
+})
+
 test('of what excludes each other one is meant, and which is not guessed', () => {
   const target = { webhook: { url: 'http://a/' }, worker: {} }
   const told = problemsOf('CreateTaskRequest', { task: { target } })

@@ -36,6 +36,7 @@ export function fromJson<Name extends MessageName>(
   const problems: JsonProblem[] = []
   const plain = parseMessage(type, json, { path: '', depth: 0, problems, refuseWords })
   if (problems.length > 0) throw new JsonProblems(problems)
-  const message = type.fromObject(plain as Record<string, unknown>)
-  return apiCodec(name).decode(type.encode(message).finish())
+  // Decoding gives the message the defaults and the forms that it would have over gRPC.
+  const { encode, decode } = apiCodec(name)
+  return decode(encode(plain as MessageInputs[Name]))
 }

@@ -3,7 +3,14 @@
 // such a zero. Its responses leave zeros out, and can therefore be written back.
 
 import protobuf from 'protobufjs'
-import { internalRoot, type JsonProblem, JsonProblems, type JsonValue, snakeCase } from '#proto'
+import {
+  type JsonProblem,
+  JsonProblems,
+  type JsonValue,
+  type MessageName,
+  messageType,
+  snakeCase,
+} from '#proto'
 
 type Members = Readonly<Record<string, JsonValue>>
 
@@ -51,9 +58,8 @@ const limitsByMessage: Readonly<Record<string, Limits>> = {
 }
 
 /** Throws {@link JsonProblems} if a request, which has been parsed already, has a limit of 0. */
-export function refuseZeroLimits(requestName: string, json: Members): void {
-  const type = internalRoot().lookupType(`sched.v1.${requestName}`)
-  const problem = findZero(type, json, '')
+export function refuseZeroLimits(requestName: MessageName, json: Members): void {
+  const problem = findZero(messageType(requestName), json, '')
   if (problem !== undefined) throw new JsonProblems([problem])
 }
 
