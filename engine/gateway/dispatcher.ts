@@ -199,16 +199,10 @@ export class Dispatcher {
         if (own.some(({ count }) => count > 0)) this.#planRetry()
         continue
       }
-      const { shard, interest, priority, key, dueMs, turnMs, bytes } = choice.offer
-      const call = calls.get(shard) ?? []
-      const flow = turnMs === undefined ? { priority, key, dueMs } : { priority, key: undefined }
-      const pick = {
-        interest: cohort.names.indexOf(interest),
-        ...flow,
-        bytesMax: taker.reserve(bytes),
-      }
-      call.push({ taker, pick, ...choice })
-      calls.set(shard, call)
+      const { offer, undo } = choice
+      const call = calls.get(offer.shard) ?? []
+      call.push({ taker, pick: buildPick(offer, cohort, taker.reserve(offer.bytes)), offer, undo })
+      calls.set(offer.shard, call)
       this.#takers.delete(taker)
       this.#takers.set(taker, cohort)
     }
@@ -240,10 +234,10 @@ export class Dispatcher {
     this.#calls.set(promise, { link, parts })
     link.grantsDelivered = promise
     const settle = (
-      answer: Omit<Leases, 'link' | 'tookMs'>,
+      { tasks: granted, waived, clockMs, error }: Omit<Leases, 'link' | 'tookMs'>,
       passedOver: readonly number[] = [],
     ): void => {
-      const bySession = Map.groupBy(answer.tasks, ({ lease }) => lease?.sessionId)
+      const bySession = Map.groupBy(granted, ({ lease }) => lease?.sessionId)
       const tookMs = clock.monotonicMs() - sentMs
       for (const { taker, orders, own } of parts) {
         const tasks = orders.flatMap(({ sessionId }) => bySession.get(sessionId) ?? [])
@@ -253,17 +247,25 @@ export class Dispatcher {
         if (kept !== undefined && tasks.length === 0)
           for (const { offer } of own) link.keptOffers.add(nameOffer(kept.version ?? '', offer))
         if (tasks.length < own.length) undoUnfilled(own, tasks)
-        taker.settle(orders, { ...answer, link, tasks, tookMs })
+        taker.settle(orders, { link, tasks, waived, clockMs, tookMs, error })
       }
       this.#calls.delete(promise)
       resolve()
       this.dispatch()
     }
     link.lease(parts.flatMap(({ orders }) => orders)).then(
-      ({ tasks, waived, clockMs, passedOver }) => settle({ tasks, waived, clockMs }, passedOver),
+      (answer) => settle(answer, answer.passedOver),
       (error: unknown) => settle({ tasks: [], clockMs: 0, error }),
     )
   }
+}
+
+function buildPick(offer: KnownOffer, cohort: WorkerCohort, bytesMax?: number): WorkPick {
+  const { priority, key, dueMs, turnMs } = offer
+  const interest = cohort.names.indexOf(offer.interest)
+  return turnMs === undefined
+    ? { interest, priority, key, dueMs, bytesMax }
+    : { interest, priority, key: undefined, bytesMax }
 }
 
 /**

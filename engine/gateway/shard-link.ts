@@ -148,7 +148,13 @@ export class ShardLink {
   /** Fetches the offers as they are now, unless the shard is known to be down. */
   async refresh(interests: readonly Interest[]): Promise<void> {
     if (this.failure !== undefined) return
-    const request = { interests, leases: [], after: undefined, waitMs: 0 }
+    const request = {
+      nodeId: this.options.nodeId,
+      interests,
+      leases: [],
+      after: undefined,
+      waitMs: 0,
+    }
     try {
       this.takeAnnouncement(await this.awaitWork(request), interests.map(toInterestKey))
     } catch (error) {
@@ -186,12 +192,12 @@ export class ShardLink {
         this.isAnswering = false
         return
       }
-      const [leases, waitMs] = [this.options.leases(), linkLimits.pollMs]
       const answer = await this.awaitWork({
+        nodeId: this.options.nodeId,
         interests: [...interests.values()],
-        leases,
+        leases: this.options.leases(),
         after,
-        waitMs,
+        waitMs: linkLimits.pollMs,
       })
       if (run !== this.run) return
       this.takeAnnouncement(answer, names, after === undefined)
@@ -200,10 +206,10 @@ export class ShardLink {
     }
   }
 
-  private awaitWork(request: Omit<AwaitWorkRequest, 'nodeId'>): Promise<AwaitWorkAnswer> {
-    const { router, clock, group, nodeId } = this.options
+  private awaitWork(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
+    const { router, clock, group } = this.options
     const deadlineMs = clock.monotonicMs() + request.waitMs + linkLimits.pollMs
-    return router.call(group, 'awaitWork', { ...request, nodeId }, deadlineMs)
+    return router.call(group, 'awaitWork', request, deadlineMs)
   }
 
   private takeAnnouncement(

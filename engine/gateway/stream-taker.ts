@@ -60,10 +60,19 @@ export class StreamTaker implements Taker {
   buildOrders(picks: readonly WorkPick[]): WorkOrder[] {
     const { sessionId, workerId, ttlMs, reportsTimeouts } = this.worker.info
     const { interests, version } = this.cohort
-    const session = { sessionId, nodeId: this.#options.nodeId, ttlMs: sessionLifeMs(ttlMs) }
-    const worker = { worker: workerId, version, mayOverrun: reportsTimeouts || undefined }
-    const isShared = this.worker.reservedCredits > 1 || this.worker.runsAtLeast(1) || undefined
-    return [{ ...session, ...worker, interests, isShared, picks, count: picks.length }]
+    const order = {
+      sessionId,
+      nodeId: this.#options.nodeId,
+      ttlMs: sessionLifeMs(ttlMs),
+      worker: workerId,
+      version,
+      mayOverrun: reportsTimeouts || undefined,
+      interests,
+      isShared: this.worker.reservedCredits > 1 || this.worker.runsAtLeast(1) || undefined,
+      picks,
+      count: picks.length,
+    }
+    return [order]
   }
 
   settle(orders: readonly WorkOrder[], leases: Leases): void {

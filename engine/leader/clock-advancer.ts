@@ -10,7 +10,7 @@
 import { rulesSince } from '#base/feature-levels'
 import { RemovalBudget } from '#engine/kernel/load/removal-budget'
 import type { EntrySummary } from '#engine/shard/entry-summary'
-import type { TaskRecord } from '#machine'
+import type { Command, TaskRecord } from '#machine'
 import { trackAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
 import { clockLagMaxMs } from '#engine/dispatch/executors/executor-session'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
@@ -107,11 +107,6 @@ export class ClockAdvancer {
   ): WorkPlan | undefined {
     const { machine } = this.#options.replica
     const removalsMax = this.#chooseRemovalLimit(Math.max(nowMs ?? 0, machine.clockMs))
-    const paced = {
-      type: 'AdvanceClock',
-      ...(removalsMax !== undefined && { removalsMax }),
-      sparedLeases: this.#stalls.sparedLeases,
-    } as const
     const dueMs = this.#nextDueMs(removalsMax !== 0)
     const { earliestMs } = this
     const hasOthers = others !== undefined && others.commands.length > 0
@@ -130,7 +125,7 @@ export class ClockAdvancer {
           lossMaxMs: clockLagMaxMs,
           coversStall: this.#stalls.isRefundDue,
         })
-        const advance = { ...paced, clockMs: nowMs, sparesSessions: spares }
+        const advance = this.#buildAdvance(nowMs, spares, removalsMax)
         return mergePlans([createPlan([advance], this.#buildTrackerUpdate(jumps, spares)), others])
       }
     } else if (hasOthers && this.#jumps !== undefined) {
@@ -144,14 +139,20 @@ export class ClockAdvancer {
     }
     if (!moves && dueMs !== undefined && dueMs <= machine.clockMs) {
       // One entry fires a bounded number of timers; the rest need another entry (WHEEL-4).
-      const { clockMs } = machine
       this.#removals.spend(removalsMax)
-      return mergePlans([plan, createPlan([{ ...paced, clockMs, sparesSessions: false }])])
+      const advance = this.#buildAdvance(machine.clockMs, false, removalsMax)
+      return mergePlans([plan, createPlan([advance])])
     }
     if (dueMs === undefined) return plan
     const waitMs = Math.max(dueMs - (nowMs ?? dueMs - 50), earliestMs - startedMs, 1)
     this.#options.wakeAt(this.#options.clock.wallMs() + waitMs)
     return plan
+  }
+
+  #buildAdvance(clockMs: number, sparesSessions: boolean, removalsMax?: number): Command {
+    const { sparedLeases } = this.#stalls
+    const advance = { type: 'AdvanceClock', clockMs, sparesSessions, sparedLeases } as const
+    return removalsMax === undefined ? advance : { ...advance, removalsMax }
   }
 
   /** Returns how many tasks an advance to `clockMs` may remove, or undefined for no limit. */

@@ -47,8 +47,8 @@ export function trackAdvance(
   if (jumps === undefined) return { spares: true, jumps: createTracker(to) }
   const lostMs = computeLeadMs(jumps, to) - Math.min(jumps.leastMs, jumps.leastBeforeMs)
   const spares = lostMs > lossMaxMs || coversStall
-  const sparedMs = jumps.sparedMs + (spares ? to.clockMs - from : 0)
-  return { spares, jumps: withReading({ ...jumps, sparedMs }, to, ttlMs) }
+  const refunded = spares ? { ...jumps, sparedMs: jumps.sparedMs + (to.clockMs - from) } : jumps
+  return { spares, jumps: withReading(refunded, to, ttlMs) }
 }
 
 /**
@@ -61,10 +61,10 @@ export function withReading(
   ttlMs: number,
 ): ClockJumpTracker {
   const leadMs = computeLeadMs(jumps, reading)
-  if (reading.atMs - jumps.sinceMs < ttlMs) {
-    return { ...jumps, leastMs: Math.min(jumps.leastMs, leadMs) }
-  }
-  return { ...jumps, leastMs: leadMs, leastBeforeMs: jumps.leastMs, sinceMs: reading.atMs }
+  const { sparedMs, leastMs, leastBeforeMs, sinceMs } = jumps
+  if (reading.atMs - sinceMs < ttlMs)
+    return { sparedMs, leastMs: Math.min(leastMs, leadMs), leastBeforeMs, sinceMs }
+  return { sparedMs, leastMs: leadMs, leastBeforeMs: leastMs, sinceMs: reading.atMs }
 }
 
 function createTracker({ clockMs, atMs }: Reading): ClockJumpTracker {

@@ -153,10 +153,10 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     return {
       outcomes: [],
       tasks,
-      ...(areReserved && { areReserved }),
-      ...(remembered && { remembered }),
       schedules: request.schedules.map((key) => machine.readSchedule(key)),
       clockMs: machine.clockMs,
+      ...(areReserved && { areReserved }),
+      ...(remembered && { remembered }),
       ...(this.handle.isLeader
         ? { holds: tasks.map((task) => task && describe(due, task, this.reasons)) }
         : {}),

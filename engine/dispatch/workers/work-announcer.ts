@@ -107,7 +107,7 @@ export class WorkAnnouncer {
       const finish = (gatewayCount = 1): void => {
         timer.cancel()
         this.#polls.delete(poll)
-        resolve({ ...this.#buildAnswer(request), gatewayCount })
+        resolve(this.#buildAnswer(request, gatewayCount))
       }
       const poll: Poll = { request, finish }
       const { clock } = this.#options
@@ -221,15 +221,16 @@ export class WorkAnnouncer {
     return [...polled, ...this.#options.machine().sessionsWithLeases().filter(isWorkerSession)]
   }
 
-  #buildAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
+  #buildAnswer(request: AwaitWorkRequest, gatewayCount = 1): AwaitWorkAnswer {
     this.#watchedUntilMs = this.#options.clock.monotonicMs() + nextPollWithinMs
-    const announcement = this.announce(
+    const { mark, offers } = this.announce(
       request.interests.map((one) => (this.#hasChanged(one, request, true) ? one : undefined)),
     )
-    const waiting = announcement.offers.flatMap(([at, offers]) => (offers.length > 0 ? [at] : []))
     return {
-      ...announcement,
-      waiting,
+      mark,
+      offers,
+      gatewayCount,
+      waiting: offers.filter(([, some]) => some.length > 0).map(([at]) => at),
       sessions: this.#listSessions(request),
       gone: this.#findGone(request),
     }

@@ -158,9 +158,15 @@ export class WorkerMatcher {
   /** Lets a due task wait for a worker. Its limits are checked later, when a worker wants it. */
   park(task: TaskRecord): void {
     const { queue, priority, extra } = task.definition
-    const list = { queue: siblingKey(task.key, queue), handler: extra?.handler ?? '', priority }
+    const handler = extra?.handler ?? ''
+    const list = waitListKey({
+      type: 'work',
+      queue: siblingKey(task.key, queue),
+      handler,
+      priority,
+    })
     this.starts.note(task)
-    this.options.waiting.park(task, waitListKey({ type: 'work', ...list }))
+    this.options.waiting.park(task, list)
   }
 
   /** Notifies gateways that these sessions have lost leases. */
@@ -189,9 +195,18 @@ export class WorkerMatcher {
     const { orders, interests } = request
     if (this.asOfMs === 0) await this.enqueue(this.passWaiters, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-    const parts = { due: due(), waiting, limits, pauses, unreadable, starts }
     const rows = this.options.rows?.()
-    const picker = new TaskPicker({ ...parts, rows, asOfMs: this.asOfMs, bytesMax })
+    const picker = new TaskPicker({
+      due: due(),
+      waiting,
+      limits,
+      pauses,
+      unreadable,
+      starts,
+      rows,
+      asOfMs: this.asOfMs,
+      bytesMax,
+    })
     announcer.isPassingOver = true
     const filled = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
     announcer.isPassingOver = false
@@ -209,13 +224,9 @@ export class WorkerMatcher {
     const tasks = await this.leaseReserved(filled, timeoutMs - loadMs)
     const { passedOver } = picker
     const waived = tasks.filter((task) => unreadable.mayIgnoreFields(task))
-    return {
-      ...announcer.announce(interests),
-      tasks,
-      ...(waived.length > 0 && { waived: waived.map(({ key }) => key) }),
-      passedOver,
-      clockMs: machine().clockMs,
-    }
+    const { mark, offers } = announcer.announce(interests)
+    const answer = { mark, offers, tasks, passedOver, clockMs: machine().clockMs }
+    return waived.length > 0 ? { ...answer, waived: waived.map(({ key }) => key) } : answer
   }
 
   touch(request: TouchWorkRequest, timeoutMs: number): Promise<TouchWorkAnswer> {
