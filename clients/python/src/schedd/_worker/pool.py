@@ -86,6 +86,8 @@ class Pool:
         self._single_try = replace(settings, backoff=replace(settings.backoff, max_tries=1))
         # The number of free slots that the open poll may fill.
         self._polled_count = 0
+        # Whether the last poll succeeded, and got fewer tasks than it had room for.
+        self._is_drained = False
         # The attempts that have given up their slots. There are at most as many as slots.
         self._stalled: set[WorkerAttempt] = set()
         self._is_stopping = False
@@ -142,7 +144,7 @@ class Pool:
                     raise
                 assert poll is not None
                 poll.may_hold_tasks |= error.try_again == "sameRequestId"
-                self.is_connected, self.last_failure = False, error
+                self.is_connected, self.last_failure, self._is_drained = False, error, False
                 self._idle.restart(self)
                 self._context.on_error(error)
                 pause = compute_retry_pause(error)
@@ -201,6 +203,7 @@ class Pool:
         self._retries = Retries(calls.settings, poll.call.wait)
         answer = await calls.call(poll.call, self._retries)
         self._start_attempts(answer, poll)
+        self._is_drained = len(answer.get("assignments", ())) < poll.call.fields["maxTasks"]
         is_late = monotonic() - poll.asked > poll.call.wait + LATE_SECONDS
         if self.attempts or is_late or answer.get("mayMissTasks"):
             self._idle.restart(self)
@@ -253,6 +256,9 @@ class Pool:
         # The attempt still counts, so too few free slots mean that a job process has gone, or that
         # a pass has taken its slot back.
         if self._is_stopping or self._count_free_slots() < self._polled_count:
+            return await calls.call(report)
+        # Without a backlog, the open poll gets the next task, so asking here would find none.
+        if self._is_drained and self._polled_count > 0:
             return await calls.call(report)
         poll = self._build_poll(1, 0)
         wanted = {**poll.call.fields, "namespace": calls.settings.namespace}
