@@ -62,6 +62,11 @@ export class WalReclaimer {
     this.#mayCopy = true
   }
 
+  /** If this is false, `takeEntriesToCopy` would return nothing. */
+  get mayHaveEntriesToCopy(): boolean {
+    return this.#cursor !== undefined || this.#mayCopy
+  }
+
   /** Returns the live entries of the oldest segment that the next frame should carry, if any. */
   async takeEntriesToCopy(): Promise<readonly WalPart[]> {
     if (this.#cursor === undefined) {

@@ -237,7 +237,10 @@ class Wal implements LogStore {
     try {
       const behind = this.#reclaimer.failure ?? this.#endMarkerWriter.failure
       if (behind !== undefined) throw behind.cause
-      const copies = type === 'closed' ? [] : await this.#reclaimer.takeEntriesToCopy()
+      // The Raft host applies entries as soon as `write` has returned. After any `await` here, the
+      // disk would start only when that is done, instead of working meanwhile.
+      const mayCopy = type === 'round' && this.#reclaimer.mayHaveEntriesToCopy
+      const copies = mayCopy ? await this.#reclaimer.takeEntriesToCopy() : []
       const all = [...copies, ...this.#takeReleases(), ...parts()]
       if (all.length > 0 || type === 'closed' || this.#isSealRequested || isProbe)
         await this.#writeFrame(all, type)
