@@ -82,16 +82,10 @@ export class ReadyLanes {
   /** Adds a key to a ready lane, unless it is already ready, taken or parked. */
   add(key: string, lane: number, share: Share = noShare, isFirst = false): void {
     if (this.has(key)) return this.reconcile(key, share)
-    this.#addReady(key, this.memory.charge(lane, share), lane, share, isFirst)
+    this.#addReady(key, this.memory.charge(lane, share), { lane, share, isFirst })
   }
 
-  #addReady(
-    key: string,
-    account: MemoryAccount,
-    lane: number,
-    share: Share,
-    isFirst = false,
-  ): void {
+  #addReady(key: string, account: MemoryAccount, { lane, share, isFirst }: QueuePosition): void {
     const id = this.ids.add(key)
     this.memory.attach(id, account)
     this.#lanes.queue(lane).add(id, share, isFirst)
@@ -182,7 +176,7 @@ export class ReadyLanes {
   putBack(key: string, lane: number, share: Share = noShare): void {
     const taken = this.#unmarkTaken(key)
     if (taken === undefined) this.add(key, lane, share, true)
-    else this.#addReady(key, taken.account, lane, share, true)
+    else this.#addReady(key, taken.account, { lane, share, isFirst: true })
   }
 
   /** Lets a ready key without a fairness key pass the others of its lane. */
@@ -192,7 +186,7 @@ export class ReadyLanes {
     const id = this.ids.find(key)
     const account = this.memory.detach(id)
     this.#remove(id)
-    this.#addReady(key, account, lane, promotedShare)
+    this.#addReady(key, account, { lane, share: promotedShare })
   }
 
   /** Moves a ready key ahead of the others with its fairness key, if it may pass their first. */
@@ -313,7 +307,7 @@ export class ReadyLanes {
     const account = this.memory.detach(id)
     const { name, weight, flow } = this.#remove(id)
     const origin = buildNextOrigin(waitList, flow.origin)
-    this.#addReady(key, account, readyLane, { origin, key: name, weight })
+    this.#addReady(key, account, { lane: readyLane, share: { origin, key: name, weight } })
   }
 
   /** Takes a parked or ready key; returns whether it was either. */
@@ -356,7 +350,8 @@ export class ReadyLanes {
         const account = this.memory.detach(id)
         const { name, weight, flow } = this.#remove(id)
         const origin = { type: 'queue', queue: queueOfOrigin(flow.origin) } as const
-        this.#addReady(key, account, readyLane, { origin, key: name, weight }, true)
+        const share = { origin, key: name, weight }
+        this.#addReady(key, account, { lane: readyLane, share, isFirst: true })
       }
     }
     this.size = this.#lanes.size
