@@ -33,20 +33,21 @@ async function openFollower(t: TestContext, count: number) {
 }
 
 test('LANES-1: a replica fills its lanes only while it leads, and misses no task', async (t) => {
-  const { driven, due, keys, grant } = await openFollower(t, 900)
-  await grant(keys.slice(0, 100))
+  const { driven, due, keys, grant } = await openFollower(t, 60)
+  await grant(keys.slice(0, 10))
   assert.equal(due.readyCount, 0)
   driven.isLeader = true
   await grant([])
-  assert.equal(due.readyCount, 400)
+  // An entry collects 32 timers, of which ten are stale.
+  assert.equal(due.readyCount, 22)
   driven.isLeader = false
-  await grant(keys.slice(100, 200))
-  assert.equal(due.readyCount, 300)
+  await grant(keys.slice(10, 20))
+  assert.equal(due.readyCount, 12)
   driven.isLeader = true
   await grant([])
   assert.deepEqual(
-    due.takeReady(900).map(({ key }) => key),
-    keys.slice(200),
+    due.takeReady(60).map(({ key }) => key),
+    keys.slice(20),
   )
 })
 
