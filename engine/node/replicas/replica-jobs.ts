@@ -162,7 +162,7 @@ export function createDueRowReader(
 }
 
 export function createPrefetcher(
-  node: Node,
+  node: Node & Pick<NodeContext, 'environment'>,
   shards: Shards,
   cache: ScheduleCache,
   observer: PrefetchObserver | undefined,
