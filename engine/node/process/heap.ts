@@ -64,7 +64,7 @@ export function tuneHeap(): void {
  * measurement, whereas `gc()` would stop the main thread for all of it.
  */
 export function collectGarbage(): void {
-  const { emitWarning } = process
+  const emitWarning = process.emitWarning.bind(process)
   // Node would print that the function is experimental, between the lines of our log.
   process.emitWarning = () => {}
   try {
