@@ -68,3 +68,38 @@ test('a requested collection is marked in the background, and prints nothing', (
   const { stdout, stderr } = spawnSync(process.execPath, args, options)
   assert.deepEqual({ stdout, stderr }, { stdout: 'true\n', stderr: '' })
 })
+
+// V8 would finish its own collection in one pause, which takes a second on a large heap.
+test('no collection is requested while V8 is marking by itself', () => {
+  const script = `
+    import { constants, PerformanceObserver } from 'node:perf_hooks'
+    import { collectGarbage } from '${new URL('heap.ts', import.meta.url).href}'
+    import { measureMemory } from '${new URL('memory-use.ts', import.meta.url).href}'
+    await measureMemory()
+    let lastKind
+    let majorCount = 0
+    const { NODE_PERFORMANCE_GC_MAJOR: major, NODE_PERFORMANCE_GC_MINOR: minor } = constants
+    new PerformanceObserver((list) => {
+      const kinds = list.getEntries().map(({ detail }) => detail.kind)
+      lastKind = kinds.findLast((kind) => kind !== minor) ?? lastKind
+      majorCount += kinds.filter((kind) => kind === major).length
+    }).observe({ entryTypes: ['gc'] })
+    const held = []
+    while (held.length < 300_000 || lastKind !== constants.NODE_PERFORMANCE_GC_INCREMENTAL) {
+      for (let at = 0; at < 500; at += 1) held.push({ list: [at] })
+      await new Promise(setImmediate)
+    }
+    majorCount = 0
+    collectGarbage()
+    while (majorCount === 0) await new Promise((resolve) => setTimeout(resolve, 1))
+    await new Promise((resolve) => setTimeout(resolve, 500))
+    const countBefore = majorCount
+    // Once that collection is over, a request works again.
+    collectGarbage()
+    while (majorCount === countBefore) await new Promise((resolve) => setTimeout(resolve, 1))
+    console.log(countBefore)`
+  const args = ['--no-memory-reducer', '--input-type=module', '--eval', script]
+  const env = { ...process.env, NODE_OPTIONS: '' }
+  const options = { env, encoding: 'utf8', timeout: 60_000 } as const
+  assert.equal(execFileSync(process.execPath, args, options), '1\n')
+})

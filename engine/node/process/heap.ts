@@ -6,6 +6,7 @@ import { availableParallelism } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory } from 'node:vm'
 import { type MemoryPlan, readMemoryPlan, readSemiSpaceOption } from '#engine/kernel/memory-plan'
+import { isCollecting } from './memory-use.ts'
 
 /**
  * A node with the recommended 4 GiB has more than this. The kernel keeps some memory for itself,
@@ -64,6 +65,8 @@ export function tuneHeap(): void {
  * measurement, whereas `gc()` would stop the main thread for all of it.
  */
 export function collectGarbage(): void {
+  // V8 would finish the marking of a collection that is under way on the main thread, in one pause.
+  if (isCollecting()) return
   const emitWarning = process.emitWarning.bind(process)
   // Node would print that the function is experimental, between the lines of our log.
   process.emitWarning = () => {}

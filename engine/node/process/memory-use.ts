@@ -11,7 +11,13 @@ import { readOldSpaceOption } from '#engine/kernel/memory-plan'
 
 /** The heap in use after the last full collection. All nodes of a process share it. */
 let survivedBytes = 0
+let isMarking = false
 let observer: PerformanceObserver | undefined
+
+/** Whether V8 has begun a full collection. That is known only after the first `measureMemory`. */
+export function isCollecting(): boolean {
+  return isMarking
+}
 
 export async function measureMemory(): Promise<MemoryUse[]> {
   return [measureHeap(), ...(await measureSystem('/'))]
@@ -23,9 +29,7 @@ function measureHeap(): MemoryUse {
     survivedBytes = nowBytes
     observer = new PerformanceObserver((list) => {
       const entries = list.getEntries() as { readonly detail?: { readonly kind: number } }[]
-      if (entries.some(({ detail }) => detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) {
-        survivedBytes = getHeapStatistics().used_heap_size
-      }
+      for (const { detail } of entries) noteCollection(detail?.kind)
     })
     observer.observe({ entryTypes: ['gc'] })
   }
@@ -33,6 +37,13 @@ function measureHeap(): MemoryUse {
   // small share unless the heap is small.
   const limitBytes = Math.min(heapBytes, readOldSpaceOption())
   return { kind: 'heap', usedBytes: Math.min(survivedBytes, nowBytes), limitBytes }
+}
+
+function noteCollection(kind: number | undefined): void {
+  if (kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) isMarking = true
+  if (kind !== constants.NODE_PERFORMANCE_GC_MAJOR) return
+  isMarking = false
+  survivedBytes = getHeapStatistics().used_heap_size
 }
 
 /** Reads Linux's files below `root`. On other systems it finds nothing. */
