@@ -51,6 +51,17 @@ test('LANES-1: a replica fills its lanes only while it leads, and misses no task
   )
 })
 
+// Operators wait for the end of sorting before they restart the next node.
+test('a new leader counts as sorting only if its backlog is large', async (t) => {
+  const isSortingWith = async (count: number): Promise<boolean> => {
+    const { driven, grant } = await openFollower(t, count)
+    driven.isLeader = true
+    await grant([])
+    return driven.replica.isSorting
+  }
+  assert.deepEqual([await isSortingWith(100), await isSortingWith(1_200)], [false, true])
+})
+
 test('LANES-1: a flush drops the timers of started tasks, also behind one that waits', async (t) => {
   const { driven, due, keys, grant } = await openFollower(t, 4_500)
   await grant(keys.slice(1))

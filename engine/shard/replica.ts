@@ -50,6 +50,8 @@ import type { TaskTracer } from './task-tracer.ts'
  * tell its scheduler that a pass is needed, which fetches the rest (dispatch/lane-filler.ts).
  */
 const collectPerEntryMax = 32
+/** A leader counts as sorting while more due tasks than this have yet to reach their lines. */
+const unsortedTasksMax = 500
 
 export interface ReplicaOptions {
   readonly group: RaftGroupId
@@ -352,8 +354,7 @@ export class ShardReplica implements StateMachine {
   get isSorting(): boolean {
     const count = this.due.uncollectedCount() + this.due.countUnreadJobs()
     return (
-      isLoadingTimers(this.current) ||
-      (this.handle?.isLeader === true && count > collectPerEntryMax)
+      isLoadingTimers(this.current) || (this.handle?.isLeader === true && count > unsortedTasksMax)
     )
   }
 
