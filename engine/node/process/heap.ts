@@ -67,7 +67,8 @@ export function tuneHeap(): void {
 export function collectGarbage(): void {
   // V8 would finish the marking of a collection that is under way on the main thread, in one pause.
   if (isCollecting()) return
-  const emitWarning = process.emitWarning.bind(process)
+  // oxlint-disable-next-line typescript/unbound-method
+  const { emitWarning } = process
   // Node would print that the function is experimental, between the lines of our log.
   process.emitWarning = () => {}
   try {
