@@ -1,4 +1,4 @@
-"""If this breaks, modules of the package depend on each other in a cycle, or load too early."""
+"""If this breaks, modules of the package depend on each other in a cycle, or load too late."""
 
 import ast
 import graphlib
@@ -33,11 +33,6 @@ def find_imports(path: Path, modules: Collection[str]) -> Iterator[str]:
                 yield submodule if submodule in modules else source
 
 
-def run_fresh(code: str) -> str:
-    command = [sys.executable, "-B", "-c", code]
-    return subprocess.check_output(command, cwd=PACKAGE.parent, text=True)
-
-
 class ImportsTest(unittest.TestCase):
     def test_there_are_no_cycles(self) -> None:
         paths = {to_module_name(path): path for path in PACKAGE.rglob("*.py")}
@@ -46,11 +41,13 @@ class ImportsTest(unittest.TestCase):
         # This raises a CycleError that lists the modules of the cycle.
         graphlib.TopologicalSorter(graph).prepare()
 
-    def test_the_blocking_client_loads_no_jobs_and_no_async_client(self) -> None:
-        loaded = run_fresh("import sys; from schedd import Client; print(*sys.modules)").split()
-        unused = ("schedd._async", "schedd._jobs")
-        self.assertEqual([name for name in loaded if name.startswith(unused)], [])
-
-    def test_the_package_gives_all_its_names_and_its_models(self) -> None:
-        code = "import schedd; schedd.models.Task; schedd.step.run; from schedd import *"
-        self.assertEqual(run_fresh(code), "")
+    def test_using_a_name_of_the_package_loads_nothing(self) -> None:
+        # A process that forks during a late import inherits its lock and hangs. Under freezegun,
+        # a late import would also put the stand-in for `datetime` into our tables of types.
+        code = (
+            "import schedd, sys; loaded = set(sys.modules); from schedd import *; "
+            "print(*set(sys.modules) - loaded)"
+        )
+        command = [sys.executable, "-B", "-c", code]
+        late = subprocess.check_output(command, cwd=PACKAGE.parent, text=True)
+        self.assertEqual(late.split(), [])

@@ -5,25 +5,22 @@
 resources and policies, and `schedd.receiver` receives webhooks.
 """
 
-# The imports are lazy, so that a script with a blocking `Client` does not wait for jobs, workers
-# and the asyncio client to load.
-lazy from schedd import models as models
-lazy from schedd import step
-lazy from schedd._async.awaited import AsyncAwaitedJobs
-lazy from schedd._async.client import AsyncClient
-lazy from schedd._async.handles import AsyncHandle
-lazy from schedd._children import Child
-lazy from schedd._dedupe import dedupe
-lazy from schedd._errors import FieldViolation, SchedulerError, TryAgain
-lazy from schedd._fields import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
-lazy from schedd._jobs.app import App
-lazy from schedd._jobs.calls import JobFailed, MemberFailure, MemberResult
-lazy from schedd._jobs.chains import chain
-lazy from schedd._jobs.generated_options import QueueOptions
-lazy from schedd._jobs.groups import All, Group
-lazy from schedd._jobs.job import Job, Step
-lazy from schedd._jobs.middleware import JobRun, Middleware
-lazy from schedd._jobs.options import (
+from schedd import step
+from schedd._async.awaited import AsyncAwaitedJobs
+from schedd._async.client import AsyncClient
+from schedd._async.handles import AsyncHandle
+from schedd._children import Child
+from schedd._dedupe import dedupe
+from schedd._errors import FieldViolation, SchedulerError, TryAgain
+from schedd._fields import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
+from schedd._jobs.app import App
+from schedd._jobs.calls import JobFailed, MemberFailure, MemberResult
+from schedd._jobs.chains import chain
+from schedd._jobs.generated_options import QueueOptions
+from schedd._jobs.groups import All, Group
+from schedd._jobs.job import Job, Step
+from schedd._jobs.middleware import JobRun, Middleware
+from schedd._jobs.options import (
     CallOptions,
     JobDefaults,
     JobOptions,
@@ -31,13 +28,13 @@ lazy from schedd._jobs.options import (
     ScheduleChanges,
     When,
 )
-lazy from schedd._jobs.producer import JobCall, NewJob
-lazy from schedd._jobs.retry import Retry
-lazy from schedd._jobs.signature import InvalidPayload, InvalidResult
-lazy from schedd._jobs.starts import InvalidGroup
-lazy from schedd._jobs.status import JobStatus
-lazy from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, RetryAfter, Snooze
-lazy from schedd._results import (
+from schedd._jobs.producer import JobCall, NewJob
+from schedd._jobs.retry import Retry
+from schedd._jobs.signature import InvalidPayload, InvalidResult
+from schedd._jobs.starts import InvalidGroup
+from schedd._jobs.status import JobStatus
+from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, RetryAfter, Snooze
+from schedd._results import (
     BatchResult,
     CreatedSchedule,
     CreatedTask,
@@ -48,19 +45,19 @@ lazy from schedd._results import (
     TaskCount,
     TaskUpdate,
 )
-lazy from schedd._settings import Backoff
-lazy from schedd._steps.errors import StepFailed
-lazy from schedd._sync.awaited import AwaitedJobs
-lazy from schedd._sync.client import Client
-lazy from schedd._sync.handles import Handle
-lazy from schedd._tls import TlsFiles
-lazy from schedd._version import __version__
-lazy from schedd._warnings import SchedulerWarning
-lazy from schedd._worker.batches import Batch
-lazy from schedd._worker.blocking import Worker
-lazy from schedd._worker.loop import AsyncWorker
-lazy from schedd._worker.options import WorkerOptions
-lazy from schedd._worker.task import WorkerTask, current_batch, current_task, in_job
+from schedd._settings import Backoff
+from schedd._steps.errors import StepFailed
+from schedd._sync.awaited import AwaitedJobs
+from schedd._sync.client import Client
+from schedd._sync.handles import Handle
+from schedd._tls import TlsFiles
+from schedd._version import __version__
+from schedd._warnings import SchedulerWarning
+from schedd._worker.batches import Batch
+from schedd._worker.blocking import Worker
+from schedd._worker.loop import AsyncWorker
+from schedd._worker.options import WorkerOptions
+from schedd._worker.task import WorkerTask, current_batch, current_task, in_job
 
 __all__ = [
     "AbortCause",
