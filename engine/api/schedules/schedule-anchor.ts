@@ -39,7 +39,10 @@ export function chooseAnchorMs(
   if (mayRoundUp && gainsFirstRunByRounding(plain, startMs)) return upMs
   // A start that has passed does not run, but a backfill has to find it. It must not use up one of
   // the runs that COUNT promises, nor appear in the past of a schedule that never had it.
-  const hasCount = spec.rrules.some((rule) => /\bCOUNT=/i.test(rule))
-  if (hasPassed && keptMs !== downMs && (hasCount || keptMs !== undefined)) return startMs
+  if (hasPassed && keptMs !== downMs && (hasCount(spec) || keptMs !== undefined)) return startMs
   return gainsFirstRunAtStart(plain, startMs) && router.allows('rulesRunAtStart') ? downMs : startMs
+}
+
+export function hasCount({ rrules }: { readonly rrules: readonly string[] }): boolean {
+  return rrules.some((rule) => /\bCOUNT=/i.test(rule))
 }

@@ -4,10 +4,12 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { RaftGroupId } from '#base/brand'
+import { hasCount } from '#engine/api/schedules/schedule-anchor'
 import { at, createTestSchedule, get, start } from '#engine/api/testing/schedule-requests'
 import { passUntil, readTestSchedule } from '#engine/api/testing/zone-rules'
 import { encodeSchedule } from '#engine/shard/codec/record-codec'
 import { temporaryStore } from '#engine/testing/solo-shard'
+import type { MessageOutputs } from '#proto'
 import { keys } from '#storage'
 import { PastSchedules } from './past-schedules.ts'
 import { RemovalLog } from './removal-log.ts'
@@ -20,14 +22,28 @@ test('a rule whose start was rounded up comes back with the same times', (t) =>
 test('so does one whose first run is at the end of a day', (t) =>
   checkSameTimes(t, () => Date.parse('2040-01-15T23:59:59.999Z')))
 
+test('so does one that has run at a start with milliseconds', (t) =>
+  checkSameTimes(t, (nowMs) => nowMs + 59_999, ruleOfMinute))
+
+test('with COUNT, it gains no run, and no first time that a backfill would take for new', (t) =>
+  checkSameTimes(
+    t,
+    (nowMs) => nowMs + 59_999,
+    (nowMs) => `${ruleOfMinute(nowMs)};COUNT=3`,
+  ))
+
+/** Such a rule has no whole second left after 59.999, so its start cannot be rounded up. */
+const ruleOfMinute = (ms: number): string => `FREQ=DAILY;BYMINUTE=${new Date(ms).getUTCMinutes()}`
+
 async function checkSameTimes(
   t: TestContext,
   chooseStart: (nowMs: number) => number,
+  chooseRule: (nowMs: number) => string = () => 'FREQ=DAILY',
 ): Promise<void> {
   const { fixture, startMs } = await start(t)
-  const spec = { rrules: ['FREQ=DAILY'], startTime: at(chooseStart(startMs)) }
+  const spec = { rrules: [chooseRule(startMs)], startTime: at(chooseStart(startMs)) }
   await createTestSchedule(fixture, { spec })
-  await passUntil(fixture, startMs + 7_000)
+  await passUntil(fixture, startMs + 62_000)
 
   const id = 1 as RaftGroupId
   const record = readTestSchedule(fixture)
@@ -43,4 +59,13 @@ async function checkSameTimes(
 
   await createTestSchedule(fixture, { ...past.buildSchedule(candidate), scheduleId: 'again' })
   assert.deepEqual((await get(fixture, 'again')).nextTimes, (await get(fixture)).nextTimes)
+  const listFirstTimes = async (scheduleId: string): Promise<unknown[]> => {
+    const { times } = await fixture.schedules<MessageOutputs['ListScheduleMatchingTimesResponse']>(
+      'ListScheduleMatchingTimes',
+      { scheduleId, startTime: at(startMs), count: 3 },
+    )
+    return times.map(({ nominalTime }) => nominalTime)
+  }
+  const lostCount = hasCount(spec) ? 1 : 0
+  assert.deepEqual(await listFirstTimes('again'), (await listFirstTimes('s')).slice(lostCount))
 }

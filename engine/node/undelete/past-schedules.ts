@@ -3,6 +3,7 @@
 
 import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
+import { hasCount } from '#engine/api/schedules/schedule-anchor'
 import { asksForNextRun, buildRowFilter } from '#engine/api/schedules/schedule-filter'
 import { runsLeft, toSubmittedSchedule } from '#engine/api/schedules/schedule-output'
 import { Violations } from '#engine/kernel/violations'
@@ -81,11 +82,16 @@ export class PastSchedules {
     // Otherwise "every two weeks" would count from today, and could change its weeks. A rule
     // whose start was rounded up would move by a second, since a past start is not rounded.
     const { anchorMs } = decodeSpec(record.spec)
-    // An anchor that was rounded down would let the first run begin before the given start.
-    const isEarly = anchorMs < (timestampMs(spec.startTime) ?? 0) && record.lastNominalMs === 0
-    if (isEarly) return schedule
     const startTime = toTimestamp(anchorMs)
-    return { ...schedule, spec: { ...schedule.spec, startTime } }
+    const anchored = { ...schedule.spec, startTime }
+    const isRoundedDown = anchorMs < (timestampMs(spec.startTime) ?? 0)
+    if (!isRoundedDown) return { ...schedule, spec: anchored }
+    // The first run is at the given start, which a new schedule rounds down in the same way.
+    if (record.lastNominalMs === 0 || !hasCount(spec)) return schedule
+    // With COUNT, it would not count a start that has passed, and so gain a run. The whole second
+    // counts instead. It is excluded, or a backfill would repeat the first run under that time.
+    const excludeTimes = [...spec.excludeTimes, defined(startTime ?? undefined, 'a start is set')]
+    return { ...schedule, spec: { ...anchored, excludeTimes } }
   }
 }
 
