@@ -51,6 +51,9 @@ function movedBytes(values: Values<object>): number {
     const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'old_space')
     return space?.space_used_size ?? 0
   }
+  // A node's tables are long promoted. That takes two scavenges, in which the table must not change.
+  values.set(-1, {})
+  for (let i = 0; i < 8_000; i += 1) garbage = sample.slice()
   let moved = 0
   let before = old()
   for (let at = 0; at < 6_000; at += 1) {
