@@ -62,10 +62,13 @@ for (const seed of seeds) {
   })
 }
 
-test('the seeds met overlaps, the bound and ended chains', (t) => {
-  t.diagnostic(`note: ${JSON.stringify(seen)}`)
-  for (const [what, count] of Object.entries(seen)) assert.ok(count > 0, what)
-})
+// Four arbitrary seeds can miss one of these by chance.
+if (firstSeed === 1) {
+  test('the seeds met overlaps, the bound and ended chains', (t) => {
+    t.diagnostic(`note: ${JSON.stringify(seen)}`)
+    for (const [what, count] of Object.entries(seen)) assert.ok(count > 0, what)
+  })
+}
 
 function watch(sim: Simulation, location: VirtualLocation, hasBound: boolean): ArchiveChecker {
   const { queue, plan } = sim
