@@ -66,7 +66,7 @@ async function undeleteSchedule(
   const { untilMs = 0, reason = '' } = candidate.pause ?? {}
   const wasPaused = candidate.pause !== undefined && (untilMs === 0 || untilMs > nowMs)
   const initialPauseReason = wasPaused || pauses ? reason || 'undeleted' : ''
-  const built = moment.schedules.buildSchedule(candidate)
+  const built = moment.schedules.buildSchedule(candidate, nowMs)
   const own = built.taskTemplate?.queue ?? ''
   const queue = isDryRun ? await chooseQueueToValidate(session, own) : own
   const taskTemplate = { ...built.taskTemplate, queue }

@@ -72,7 +72,7 @@ export class PastSchedules {
   }
 
   /** Builds the schedule to create, as active and with its original `max_runs`. */
-  buildSchedule({ shard, key }: ScheduleCandidate): Schedule {
+  buildSchedule({ shard, key }: ScheduleCandidate, nowMs: number): Schedule {
     const record = this.require(shard, key)
     const { namespace, id: scheduleId } = splitKey(key)
     const message = toSubmittedSchedule(record)
@@ -84,12 +84,17 @@ export class PastSchedules {
     const { anchorMs } = decodeSpec(record.spec)
     const startTime = toTimestamp(anchorMs)
     const anchored = { ...schedule.spec, startTime }
-    const isRoundedDown = anchorMs < (timestampMs(spec.startTime) ?? 0)
+    const startMs = timestampMs(spec.startTime) ?? 0
+    const isRoundedDown = anchorMs < startMs
     if (!isRoundedDown) return { ...schedule, spec: anchored }
     // The first run is at the given start, which a new schedule rounds down in the same way.
-    if (record.lastNominalMs === 0 || !hasCount(spec)) return schedule
+    if (startMs > nowMs || !hasCount(spec)) return schedule
     // With COUNT, it would not count a start that has passed, and so gain a run. The whole second
-    // counts instead. It is excluded, or a backfill would repeat the first run under that time.
+    // counts instead. If the start came while the schedule was deleted, a backfill makes it up.
+    const isExcluded = spec.excludeTimes.some((time) => timestampMs(time) === startMs)
+    const isMissed = record.lastNominalMs === 0 && record.updatedAtMs < startMs && !isExcluded
+    if (isMissed) return { ...schedule, spec: anchored }
+    // Otherwise that second is excluded, or a backfill would repeat the first run under that time.
     const excludeTimes = [...spec.excludeTimes, defined(startTime ?? undefined, 'a start is set')]
     return { ...schedule, spec: { ...anchored, excludeTimes } }
   }
