@@ -146,10 +146,16 @@ function checkFate(
       last.nextAttemptAtMs > (last.origin?.nominalMs ?? Infinity)
     const isTakenBack = wasJittered && readTaskOrBufferedRun(machine, last.key) !== undefined
     if (deleted || isBackfill || isTakenBack) return
-    assert.ok(hasEnded(last), `TASK-1: ${last.key} has vanished while it was ${last.state}`)
-    const { retentionMs, extra } = last.definition
-    const byState = extra?.retentions?.find(({ state }) => state === last.state)
-    assert.ok(last.endedAtMs + (byState?.ms ?? retentionMs) <= machine.clockMs)
+    // The same entry may advance the clock beyond that skip's retention. The skip is a new record,
+    // and is then the one that must have been kept for long enough.
+    const skip = entry.transitions.findLast(
+      (one) => one.task.key === last.key && one.task.state === 'SKIPPED',
+    )?.task
+    const removed = wasJittered && skip !== undefined ? skip : last
+    assert.ok(hasEnded(removed), `TASK-1: ${last.key} has vanished while it was ${last.state}`)
+    const { retentionMs, extra } = removed.definition
+    const byState = extra?.retentions?.find(({ state }) => state === removed.state)
+    assert.ok(removed.endedAtMs + (byState?.ms ?? retentionMs) <= machine.clockMs)
     return
   }
   const redriven = (task.extra?.redriveCount ?? 0) > (before.extra?.redriveCount ?? 0)

@@ -55,6 +55,12 @@ const pins: readonly SeededRun[] = [
     seeds: 1,
     test: 'the tenants of seed 414341593 share little memory',
   },
+  // One entry skipped a jittered run and removed the skip, which the test took for a lost task.
+  {
+    file: 'engine/machine/replicas.test.ts',
+    seed: 941_137_558,
+    test: 'one terminal result, growing tokens, never early (TASK-1, LEASE-2, ATTEMPT-1, ATTEMPT-2)',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {
