@@ -61,6 +61,12 @@ const pins: readonly SeededRun[] = [
     seed: 941_137_558,
     test: 'one terminal result, growing tokens, never early (TASK-1, LEASE-2, ATTEMPT-1, ATTEMPT-2)',
   },
+  // The model cancelled a dead letter, but the test's shard was still at feature level 0.
+  {
+    file: 'engine/api/tasks/task-model.test.ts',
+    seed: 240_508_700,
+    test: 'tasks are what the model says, seed 240508700',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {

@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { latestLevel } from '#base/feature-levels'
 import { createPrng, type Prng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { WireTimestamp } from '#engine/kernel/wire-time'
@@ -270,6 +271,8 @@ async function compare(w: World): Promise<void> {
 
 async function play(t: TestContext, seed: number): Promise<void> {
   const fixture = await ScheduleFixture.start(t)
+  // The model follows the manual, which describes the latest feature level. A shard starts at 0.
+  await fixture.apply({ type: 'RaiseLevel', level: latestLevel })
   const prng = createPrng(seed)
   await fixture.ask('QueueService/CreateQueue', { queue: { queueId: 'mail' } })
   const model = new TaskModel(fixture.nowMs)
