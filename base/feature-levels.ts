@@ -189,6 +189,8 @@ export const rulesSince = {
   occurrencesOvertakeBackfills: 17,
   /** A task keeps the hash of the request that created it (creating-request.ts). */
   creatingRequestsAreKept: 17,
+  /** A run that has missed its start deadline expires before it can overlap (SCHEDULE-47). */
+  missedDeadlinesFreeSlots: 17,
 } as const
 
 /**

@@ -67,6 +67,12 @@ const pins: readonly SeededRun[] = [
     seed: 240_508_700,
     test: 'tasks are what the model says, seed 240508700',
   },
+  // After an outage, a job's run that could only expire made the schedule skip a later occurrence.
+  {
+    file: 'test-cluster/search/pairs/pairs.test.ts',
+    seed: 388_157_652,
+    test: 'case 77 of seed 388157652 breaks no promise of the manual',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {

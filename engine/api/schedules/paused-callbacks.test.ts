@@ -10,11 +10,11 @@ import { readRecord, runId, startAtLevel } from '../testing/run-actions.ts'
 import { createTestSchedule, minuteMs, type Page, template } from '../testing/schedule-requests.ts'
 
 const name = { scheduleId: 's' }
+const callbacks = [{ events: ['CALLBACK_EVENT_MISSED'], target: template.target }]
 
 async function setUp(t: TestContext, schedule: object = {}, level = latestLevel) {
   const { fixture, startMs } = await startAtLevel(t, level)
   fixture.level = level
-  const callbacks = [{ events: ['CALLBACK_EVENT_MISSED'], target: template.target }]
   const taskTemplate = { ...template, callbacks, startDeadline: toDuration(2 * minuteMs) }
   await createTestSchedule(fixture, { taskTemplate, ...schedule })
   return {
@@ -63,6 +63,19 @@ test('an outage and an overlap after a pause are still reported', async (t) => {
   await scene.fixture.pass(2 * minuteMs)
   await scene.fixture.pass(minuteMs)
   assert.deepEqual(await scene.listReported(), [4, 6])
+})
+
+test('a run that expires to make room is reported, unless its queue is paused', async (t) => {
+  for (const [isPaused, expected] of [
+    [false, [1, 2, 3]],
+    [true, []],
+  ] as const) {
+    const scene = await setUp(t)
+    if (isPaused) await scene.fixture.ask('QueueService/PauseQueue', { queueId: 'default' })
+    for (let minute = 1; minute <= 4; minute += 1) await scene.fixture.pass(minuteMs)
+    assert.equal(readRecord(scene.fixture, scene.run(1)).state, 'EXPIRED')
+    assert.deepEqual(await scene.listReported(), expected)
+  }
 })
 
 test('a run that a pause keeps in the buffer beyond its deadline is not reported', async (t) => {
@@ -122,6 +135,8 @@ test('a caught-up run that a later occurrence pushes out of the buffer is report
   const scene = await setUp(t, {
     overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE',
     catchup: { misfireGrace: toDuration(10 * minuteMs) },
+    // Without a start deadline, the first run keeps its slot.
+    taskTemplate: { ...template, callbacks },
   })
   await scene.pauseFor(3.5, true)
   assert.equal(readRecord(scene.fixture, scene.run(2)).origin?.run?.skipReason, 'BUFFER_FULL')

@@ -106,6 +106,39 @@ test('the wait of a redriven run does not use up its start deadline', async (t) 
   assert.ok(await tryLease(fixture, id(2)))
 })
 
+const withDeadline = { taskTemplate: { target: { worker: {} }, startDeadline: toDuration(20_000) } }
+
+test('from level 17 on, a run beyond its start deadline costs no occurrence (SCHEDULE-47)', async (t) => {
+  for (const [level, expected] of [
+    [16, ['PENDING', 'SKIPPED']],
+    [17, ['EXPIRED', 'PENDING']],
+  ] as const) {
+    const { fixture, id, pass } = await setUp(t, 'SKIP', withDeadline, level)
+    await pass(2)
+    assert.deepEqual(
+      [1, 2].map((minute) => readRecord(fixture, id(minute)).state),
+      expected,
+    )
+  }
+})
+
+test('a run that is too late when it is created costs no occurrence of the same step', async (t) => {
+  const catchup = { mode: 'CATCHUP_MODE_SKIP', misfireGrace: toDuration(5 * minuteMs) }
+  const { fixture, id, states } = await setUp(t, 'SKIP', { ...withDeadline, catchup })
+  await fixture.pass(3 * minuteMs)
+  assert.equal(await states(), 'EXPIRED, EXPIRED, READY')
+  assert.ok(await tryLease(fixture, id(3)))
+})
+
+test('a run that has started in time keeps its slot beyond its start deadline', async (t) => {
+  const { fixture, id, pass } = await setUp(t, 'SKIP', withDeadline)
+  await pass(1)
+  await fixture.run(id(1), 'FAILED_RETRYABLE')
+  await pass(1)
+  assert.equal(readRecord(fixture, id(1)).state, 'RETRYING')
+  assert.equal(readRecord(fixture, id(2)).origin?.run?.skipReason, 'OVERLAP')
+})
+
 test('a replaced run that failed is retried as usual after a redrive', async (t) => {
   const { fixture, id, pass, redriveAll, states } = await setUp(t, 'CANCEL_OTHER')
   await pass(1)

@@ -147,7 +147,7 @@ function endWait(state: State, task: TaskRecord, endNote: string): boolean {
   return true
 }
 
-function expireTask(state: State, task: TaskRecord): void {
+export function expireTask(state: State, task: TaskRecord): void {
   if (failIfInDoubt(state, task)) return
   if (!hasMissedStartDeadline(task, presentClockMs(state)))
     changeTask(state, task, 'FAILED', (t) => markEnded(state, t, 'MAX_AGE'))

@@ -40,6 +40,7 @@ import {
   withdrawJitteredRuns,
 } from './jittered-runs.ts'
 import { findEarlyItems } from './early-runs.ts'
+import { expireRunsInTheWay } from './missed-deadlines.ts'
 import { appendPauseSpan, keepEarlierReasons } from './past-pauses.ts'
 import { forgetOutcomes, readSucceededTimes, markPastAsForgotten } from './remembered-outcomes.ts'
 import { hasReplacedPayload, planRunUpdate } from './run-updates.ts'
@@ -126,6 +127,8 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
   }
   const earlyItems = findEarlyItems(state, schedule, step)
   for (const item of step.items) {
+    // An owed run waits for its slot, so it loses nothing to the runs before it (SCHEDULE-12).
+    if (item.type === 'run' && item.isOwed !== true) expireRunsInTheWay(state, schedule, step)
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs
     else if (countsAsOccurrence(state, item)) lastNominalMs = item.lastMs

@@ -61,6 +61,13 @@ export const examples: Readonly<Record<string, Partial<Case>>> = {
   'catch-up: from the end of a run': { subject, event: 'outage', times: 'COMPLETION', window: 20 },
   pauses: { subject, behaviour: 'refuses', failures: 'pause a while' },
   'overlapping runs': { subject, behaviour: 'is slow', overlap: 'BUFFER_ONE' },
+  'overlapping runs: a job misses its start deadline in an outage': {
+    subject,
+    event: 'outage',
+    target: 'worker',
+    startDeadline: 5,
+    jitter: 'STABLE',
+  },
   'the end of a schedule': { subject, maxRuns: 4, deleteAfter: 5 },
   'the end of a schedule: after failures': {
     subject,
