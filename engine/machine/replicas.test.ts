@@ -88,7 +88,7 @@ function checkEntry(world: World, entry: Entry): void {
     checkAttempts(world, task)
     now.set(key, { ...task })
   }
-  checkCallbacks(world, now)
+  checkCallbacks(world, entry, now)
   checkGrants(world, entry)
   checkResults(world, entry)
   for (const id of [1, 2, 3]) {
@@ -99,13 +99,18 @@ function checkEntry(world: World, entry: Entry): void {
 }
 
 /** Checks that each task that has just ended has triggered its callbacks (CALLBACK-1). */
-function checkCallbacks(world: World, now: ReadonlyMap<string, TaskRecord>): void {
+function checkCallbacks(world: World, entry: Entry, now: ReadonlyMap<string, TaskRecord>): void {
   for (const [key, task] of now) {
     const before = world.seen.get(key)
     const isNewEnd = hasEnded(task) && before?.number === task.number && !hasEnded(before)
     if (!isNewEnd) continue
+    // A late success that the same entry notes after a failure raises the version, but is no
+    // transition (LEASE-9). The callbacks have the version of the failure.
+    const isNoted = task.state === 'FAILED' && task.attempts.some((one) => one.lateSuccessAtMs)
+    const last = entry.transitions.findLast((one) => one.task.number === task.number)?.task
+    const { version } = isNoted && last !== undefined ? last : task
     const told = [...now.values()].filter(({ extra }) => {
-      return extra?.cause?.task.number === task.number && extra.cause.task.version === task.version
+      return extra?.cause?.task.number === task.number && extra.cause.task.version === version
     })
     const expected = (task.definition.extra?.callbacks ?? []).filter((callback) => {
       return callback.events.some((event) => event === endEvents[task.state])

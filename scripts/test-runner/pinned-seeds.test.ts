@@ -56,6 +56,7 @@ const pins: readonly SeededRun[] = [
     test: 'the tenants of seed 414341593 share little memory',
   },
   // One entry skipped a jittered run and removed the skip, which the test took for a lost task.
+  // Another failed a task and noted its late success, after which the test missed its callbacks.
   {
     file: 'engine/machine/replicas.test.ts',
     seed: 941_137_558,
