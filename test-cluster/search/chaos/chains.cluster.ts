@@ -9,7 +9,6 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { firstSeed } from '#seeds'
 import { thriftyFlags } from '../../../scripts/test-runner/test-process.ts'
@@ -37,7 +36,11 @@ for (const { name, about, seconds } of chains.filter((_, at) => at % partCount =
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     t.after(() => child.kill())
-    const [lines, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')])
+    let lines = ''
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (lines += chunk))
+    // After a timeout, only these lines tell a slow run from a stuck one.
+    t.after(() => child.exitCode === null && t.diagnostic(`note: the run got this far:\n${lines}`))
+    const [code] = await once(child, 'close')
     if (code === impossible) t.skip(lines.trim().split('\n').at(-1))
     else assert.equal(code, 0, lines)
   })
