@@ -130,6 +130,21 @@ test('a run that is too late when it is created costs no occurrence of the same 
   assert.ok(await tryLease(fixture, id(3)))
 })
 
+for (const [overlap, reason] of [
+  ['SKIP', 'OVERLAP'],
+  ['BUFFER_ONE', 'BUFFER_FULL'],
+] as const) {
+  test(`under ${overlap}, an overlap that could only expire uses up none of max_runs`, async (t) => {
+    const catchup = { mode: 'CATCHUP_MODE_SKIP', misfireGrace: toDuration(5 * minuteMs) }
+    const more = { ...withDeadline, catchup, maxRuns: '2' }
+    const { fixture, id, states } = await setUp(t, overlap, more)
+    await fixture.pass(3 * minuteMs)
+    await fixture.apply({ type: 'ExpireTasks', keys: [`default/${id(1)}`] })
+    assert.equal(await states(), `EXPIRED, SKIPPED ${reason}, READY`)
+    assert.ok(await tryLease(fixture, id(3)))
+  })
+}
+
 test('a run that has started in time keeps its slot beyond its start deadline', async (t) => {
   const { fixture, id, pass } = await setUp(t, 'SKIP', withDeadline)
   await pass(1)

@@ -128,7 +128,7 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
   const earlyItems = findEarlyItems(state, schedule, step)
   for (const item of step.items) {
     // An owed run waits for its slot, so it loses nothing to the runs before it (SCHEDULE-12).
-    if (item.type === 'run' && item.isOwed !== true) expireRunsInTheWay(state, schedule, step)
+    if (item.type === 'run' && item.isOwed !== true) expireRunsInTheWay(state, schedule, item, step)
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs
     else if (countsAsOccurrence(state, item)) lastNominalMs = item.lastMs
