@@ -145,6 +145,15 @@ for (const [overlap, reason] of [
   })
 }
 
+test('buffered runs beyond their start deadline cost no occurrence either', async (t) => {
+  const catchup = { mode: 'CATCHUP_MODE_ALL', misfireGrace: toDuration(5 * minuteMs) }
+  const { fixture, id, states } = await setUp(t, 'SKIP', { ...withDeadline, catchup })
+  await fixture.pass(4 * minuteMs - 1)
+  await fixture.pass(1)
+  assert.equal(await states(), 'EXPIRED, EXPIRED, EXPIRED, READY')
+  assert.ok(await tryLease(fixture, id(4)))
+})
+
 test('a run that has started in time keeps its slot beyond its start deadline', async (t) => {
   const { fixture, id, pass } = await setUp(t, 'SKIP', withDeadline)
   await pass(1)

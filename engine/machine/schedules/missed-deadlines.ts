@@ -34,13 +34,19 @@ export function expireRunsInTheWay(
   const { runs, policy } = lifeOf(schedule)
   if (policy.overlap === 'ALLOW_ALL' || !isRuleActive(state, 'missedDeadlinesFreeSlots')) return
   if (wouldWasteRun(state, schedule, occurrence)) return
-  for (const nominalMs of runs) {
+  const candidates = new Set(runs)
+  for (const nominalMs of candidates) {
     if (hasFreeSlot(lifeOf(schedule))) return
     const task = state.tasks.read(occurrenceKey(schedule.key, nominalMs))
     if (task === undefined || !hasMissedStartDeadline(task, presentClockMs(state))) continue
+    // After a restore, thousands of buffered backfilled runs can be too late. Each replaces a record
+    // when it starts, which is more than one step may remove (WHEEL-8).
+    if (task.origin?.run?.source === 'BACKFILL' && !runs.includes(nominalMs)) continue
     expireTask(state, task)
     if (areRunsPaused === true) state.endedByPause.add(task.number)
     processEndedTasks(state)
+    // A buffered run may have taken the slot, and be too late as well.
+    for (const startedMs of lifeOf(schedule).runs) candidates.add(startedMs)
   }
 }
 
