@@ -74,6 +74,12 @@ const pins: readonly SeededRun[] = [
     seed: 388_157_652,
     test: 'case 77 of seed 388157652 breaks no promise of the manual',
   },
+  // A large fairness key found no room for lines, and filled the account of the small keys.
+  {
+    file: 'test-cluster/features/queues/tenant-model.test.ts',
+    seed: 79_932_207,
+    test: 'the tenants of seed 79932207 share little memory',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {

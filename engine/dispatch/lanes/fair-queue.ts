@@ -182,6 +182,16 @@ export class FairQueue {
     return places.flatMap((place) => this.#listIds(place, Infinity))
   }
 
+  /** Returns whether some tasks of a fairness key may be among those of merged keys. */
+  mayHaveMerged(key: string): boolean {
+    return this.#flows.values().some(({ keys }) => keys.has(overflowKey) && !keys.has(key))
+  }
+
+  listOfKey(key: string): number[] {
+    const places = [...this.#flows.values()].flatMap(({ keys }) => keys.get(key) ?? [])
+    return places.flatMap((place) => this.#listIds(place, Infinity))
+  }
+
   checkInvariants(): void {
     for (const { keys, count, name } of this.#flows.values()) {
       const linked = [...keys.values()].flatMap((place) =>

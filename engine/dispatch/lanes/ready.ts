@@ -246,6 +246,22 @@ export class ReadyLanes {
     this.#readyLanes.set(id, readyLane)
   }
 
+  /** Returns whether `moveFairnessKey` would find all tasks that the key has on a wait list. */
+  canMoveFairnessKey(name: string, waitList: string, lane: number): boolean {
+    return this.#waitLists.get(waitList)?.queue(lane).mayHaveMerged(name) !== true
+  }
+
+  /** Moves the tasks of a fairness key in one lane to another wait list, in their order. */
+  moveFairnessKey(name: string, from: string, to: string, lane: number): void {
+    for (const id of this.#waitLists.get(from)?.queue(lane).listOfKey(name) ?? []) {
+      const [key, readyLane] = [this.ids.keyOf(id), this.#readyLanes.get(id)]
+      const account = this.memory.detach(id)
+      const { weight, flow } = this.#remove(id)
+      const share = { origin: flow.origin, key: name, weight }
+      this.#addToWaitList(key, { releasedFrom: '', account }, to, { lane, share, readyLane })
+    }
+  }
+
   /** The wait list that holds a key, if any. */
   waitListOf(key: string): string | undefined {
     return this.#placeOf(key)?.flow.lane.waitList || undefined

@@ -5,7 +5,7 @@
 
 import type { DueTasks } from '#engine/dispatch/lanes/due-tasks'
 import { waitListKey } from '#engine/dispatch/lanes/wait-list'
-import type { MemoryAccount, MemoryPool, TaskRecord } from '#machine'
+import { buildDueExtra, type MemoryAccount, type MemoryPool, type TaskRecord } from '#machine'
 import type { WaitingTasks } from '../lines/waiting-tasks.ts'
 import type { StartCondition } from '../pass/start-conditions.ts'
 
@@ -45,9 +45,30 @@ export class Overflow implements StartCondition, MemoryPool {
     }
     const account = this.#waiting.findAccount(task)
     // A task must not pass the earlier ones of its line, which may be on the list.
-    if (this.#countOverflow(account) > 0) return nameWaitList(account)
-    const fits = this.#countRoom(account) >= 1 || this.#waiting.hasLineFor(task)
-    return fits ? undefined : this.#cap(account)
+    const fits =
+      this.#countOverflow(account) === 0 &&
+      (this.#countRoom(account) >= 1 || this.#waiting.hasLineFor(task))
+    if (fits) return undefined
+    return this.#cap(account.key === undefined ? this.#separateIfFrequent(task, account) : account)
+  }
+
+  /**
+   * Returns the account at which a task waits if its fairness key has none yet. Keys usually earn
+   * accounts by opening lines, but a large backlog may arrive just when the node has no room for
+   * any. It would then fill the shared account, and all small keys would wait behind it. So waiting
+   * tasks count too, and a key takes them along to its new account.
+   */
+  #separateIfFrequent(task: TaskRecord, shared: MemoryAccount): MemoryAccount {
+    const { lanes } = this.#due()
+    const key = buildDueExtra(task)?.fairnessKey ?? ''
+    const { priority } = task.definition
+    const from = nameWaitList(shared)
+    // The key's later tasks could pass any earlier ones that cannot be moved.
+    if (lanes.releasedCount(from) > 0 || !lanes.canMoveFairnessKey(key, from, priority))
+      return shared
+    const account = this.#waiting.accounts.chooseForWaiting(shared, key)
+    if (account !== shared) lanes.moveFairnessKey(key, from, nameWaitList(account), priority)
+    return account
   }
 
   /** The caller releases this many tasks, so their lines are set aside at once. */

@@ -28,6 +28,8 @@ const candidatesMax = 32
  * the first keys get theirs at once, and a million tasks cannot open more than about 130.
  */
 const accountsPerDoubling = 8
+/** A key whose tasks wait for memory needs this many, since an account lets it pass other keys. */
+const waitingChargesMin = 16
 
 /** The accounts of one queue, handler and lane. */
 class LaneAccounts {
@@ -46,9 +48,20 @@ class LaneAccounts {
     if (own !== undefined) return own
     // With a new account, the key's next task would pass its earlier ones that wait for memory.
     if (this.shared.state !== 'complete') return this.shared
-    const chargesMin = 1 << Math.ceil(this.byKey.size / accountsPerDoubling)
-    if (this.#countCandidate(key) < chargesMin) return this.shared
-    const account = { ...this.shared, key, count: 0, share: Infinity }
+    return this.openIfFrequent(key, 1)
+  }
+
+  /** Counts a charge of a key without an account, and returns its new one or the shared one. */
+  openIfFrequent(key: string, chargesMin: number): MemoryAccount {
+    const neededCount = Math.max(chargesMin, 1 << Math.ceil(this.byKey.size / accountsPerDoubling))
+    if (this.#countCandidate(key) < neededCount) return this.shared
+    const account: MemoryAccount = {
+      ...this.shared,
+      key,
+      count: 0,
+      share: Infinity,
+      state: 'complete',
+    }
     this.#candidates.delete(key)
     this.byKey.set(key, account)
     return account
@@ -73,6 +86,14 @@ export class MemoryAccounts {
   /** Returns the account to charge. The caller changes its count. */
   choose(queue: string, lane: number, key: string, handler = ''): MemoryAccount {
     return this.#findOrAddLane(queue, lane, handler).choose(key)
+  }
+
+  /**
+   * Counts a task of `key` that has to wait at a shared account. If that earns the key its own
+   * account, which is then returned, the caller must move the key's earlier waiting tasks there.
+   */
+  chooseForWaiting({ queue, lane, handler }: MemoryAccount, key: string): MemoryAccount {
+    return this.#findOrAddLane(queue, lane, handler).openIfFrequent(key, waitingChargesMin)
   }
 
   /** Returns the account that a key has now, for a caller that charges nothing. */
