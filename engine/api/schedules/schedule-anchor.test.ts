@@ -8,7 +8,7 @@ import { timestampMs, toDuration } from '#engine/kernel/wire-time'
 import { decodeSchedule, encodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { lifeOf } from '#machine'
 import type { MessageOutputs } from '#proto'
-import { apply, summarizeChanges } from '../testing/config-fixture.ts'
+import { apply, exportAllPages, summarizeChanges } from '../testing/config-fixture.ts'
 import { runId, runOperation } from '../testing/run-actions.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import {
@@ -181,6 +181,30 @@ test('a start that has just passed takes no run from COUNT', async (t) => {
   await createTestSchedule(fixture, { spec: specOf('FREQ=DAILY;COUNT=1', format(startMs - 877)) })
   assert.deepEqual(await listFirstTimes(fixture), [format(startMs - 1_000 + 86_400_000)])
 })
+
+for (const [name, offsetMs, part] of [
+  ['is rounded up', 30_123, ''],
+  ['is itself the first run', 59_999, ';BYMINUTE=#'],
+  ['had passed at its creation', -877, ''],
+] as const) {
+  test(`an export of a rule whose start ${name} keeps its times`, async (t) => {
+    const { fixture, startMs } = await start(t)
+    const rule = `FREQ=DAILY;COUNT=3${part.replace('#', `${new Date(startMs).getUTCMinutes()}`)}`
+    const spec = specOf(rule, format(startMs + offsetMs))
+    await createTestSchedule(fixture, { spec })
+    await passUntil(fixture, startMs + 62_000)
+    const { nextTimes } = await get(fixture)
+    assert.equal(nextTimes.length, offsetMs < 0 ? 3 : 2)
+
+    const file = await exportAllPages(fixture, {})
+    assert.deepEqual(summarizeChanges(await apply(fixture, file)), ['s NONE'])
+    await sendAgain(fixture, spec)
+    await fixture.schedules('DeleteSchedule', { scheduleId: 's' })
+    assert.deepEqual(summarizeChanges(await apply(fixture, file)), ['s CREATE'])
+    assert.deepEqual((await get(fixture)).nextTimes, nextTimes)
+    assert.deepEqual(await exportAllPages(fixture, {}), file)
+  })
+}
 
 test('during an upgrade, a rule has the times that an older leader would give it', async (t) => {
   const { fixture } = await start(t)

@@ -10,6 +10,7 @@ import {
   type StoredSchedule,
   toPlainSpec,
 } from '#engine/shard/codec/schedule-spec'
+import { hasCount } from './portable-spec.ts'
 import type { ScheduleContext } from './schedule-calls.ts'
 
 /**
@@ -41,8 +42,4 @@ export function chooseAnchorMs(
   // the runs that COUNT promises, nor appear in the past of a schedule that never had it.
   if (hasPassed && keptMs !== downMs && (hasCount(spec) || keptMs !== undefined)) return startMs
   return gainsFirstRunAtStart(plain, startMs) && router.allows('rulesRunAtStart') ? downMs : startMs
-}
-
-export function hasCount({ rrules }: { readonly rrules: readonly string[] }): boolean {
-  return rrules.some((rule) => /\bCOUNT=/i.test(rule))
 }

@@ -214,6 +214,7 @@ export async function buildScheduleReply(
     full,
     times: tryCompileTimes(context, schedule),
     lastTask,
+    isPortable: call.isApplied,
   })
 }
 

@@ -21,6 +21,7 @@ import {
 } from '#machine'
 import { apiLimits, type MessageOutputs, wholeMessage } from '#proto'
 import { findRememberedRun, runOutcomeToWire } from './last-outcomes.ts'
+import { toExportedSpec } from './portable-spec.ts'
 import { summarizeSpec } from './schedule-summary.ts'
 
 /** The maximum length of `running_task_ids`. */
@@ -35,12 +36,15 @@ interface ScheduleView {
   readonly times: ScheduleTimes | undefined
   /** The task of the newest occurrence, if it is still retained. */
   readonly lastTask: TaskRecord | undefined
+  /** Whether the message is for an export, or for the comparison with a resource file. */
+  readonly isPortable?: boolean | undefined
 }
 
 export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): Output<'Schedule'> {
   const { namespace, id } = splitKey(schedule.key)
   const life = lifeOf(schedule)
-  const { message, localDays = false } = view.times?.stored ?? decodeSchedule(schedule.spec)
+  const stored = view.times?.stored ?? decodeSchedule(schedule.spec)
+  const { message, localDays = false } = stored
   const template = templateToWire(schedule, message)
   const { pause } = life
   const { lastTask } = view
@@ -52,6 +56,7 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): Ou
     ...message,
     namespace,
     scheduleId: id,
+    spec: view.isPortable ? toExportedSpec(schedule, stored, view.clockMs) : message.spec,
     metadata: view.full ? message.metadata : {},
     taskTemplate: view.full ? template : { ...template, payload: new Uint8Array(0), metadata: {} },
     state: stateOf(schedule),

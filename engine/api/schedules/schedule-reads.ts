@@ -364,10 +364,11 @@ async function toWire(
   )
   const tasks = (await Promise.all(reads)).flatMap((answer) => answer.tasks)
   const lastTasks = new Map(tasks.map((task) => [task?.key, task]))
+  const isPortable = call.isApplied
   return page.map((found) => {
     const lastTask = lastTasks.get(lastKey(found))
     const times = tryCompileTimes(context, found.schedule)
-    return scheduleToWire(found.schedule, { ...found, full, times, lastTask })
+    return scheduleToWire(found.schedule, { ...found, full, times, lastTask, isPortable })
   })
 }
 

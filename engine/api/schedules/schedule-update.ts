@@ -21,6 +21,7 @@ import { describeInFlightAttempt } from '../tasks/calls/task-calls.ts'
 import { warnOfCalendars } from './calendar-warnings.ts'
 import { dropDefaultsOfOldMode } from './catchup-bounds.ts'
 import { checkLostRuns, listHarmfulDefaults } from './lost-runs.ts'
+import { toExportedSpec } from './portable-spec.ts'
 import {
   requireAccepted,
   requireWrittenSchedule,
@@ -204,11 +205,9 @@ async function tryUpdate(
     ...(usesUpRuns ? [] : warnOfSkippedPause(schedule, step)),
   ]
   if (update.validateOnly) {
-    return {
-      schedule: buildUnsavedSchedule(context, read, checked, settledMs),
-      inFlightAttempt: null,
-      warnings,
-    }
+    const draft = buildUnsavedSchedule(context, read, checked, settledMs)
+    const spec = call.isApplied ? toExportedSpec(schedule, checked.stored, read.clockMs) : newSpec
+    return { schedule: { ...draft, spec }, inFlightAttempt: null, warnings }
   }
   const { runningCount, buffer, lastEndMs } = lifeOf(schedule)
   const runs = {

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { RaftGroupId } from '#base/brand'
-import { hasCount } from '#engine/api/schedules/schedule-anchor'
+import { hasCount } from '#engine/api/schedules/portable-spec'
 import type { ScheduleFixture } from '#engine/api/testing/schedule-fixture'
 import { at, createTestSchedule, get, start } from '#engine/api/testing/schedule-requests'
 import { passUntil, readTestSchedule } from '#engine/api/testing/zone-rules'

@@ -3,7 +3,7 @@
 
 import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
-import { hasCount } from '#engine/api/schedules/schedule-anchor'
+import { toPortableSpec } from '#engine/api/schedules/portable-spec'
 import { asksForNextRun, buildRowFilter } from '#engine/api/schedules/schedule-filter'
 import { runsLeft, toSubmittedSchedule } from '#engine/api/schedules/schedule-output'
 import { Violations } from '#engine/kernel/violations'
@@ -79,24 +79,14 @@ export class PastSchedules {
     const { spec } = message
     const schedule = { ...(message as Schedule), namespace, scheduleId, initialPauseReason: '' }
     if (spec === null || !needsAnchor(spec)) return schedule
-    // Otherwise "every two weeks" would count from today, and could change its weeks. A rule
-    // whose start was rounded up would move by a second, since a past start is not rounded.
     const { anchorMs } = decodeSpec(record.spec)
-    const startTime = toTimestamp(anchorMs)
-    const anchored = { ...schedule.spec, startTime }
-    const startMs = timestampMs(spec.startTime) ?? 0
-    const isRoundedDown = anchorMs < startMs
-    if (!isRoundedDown) return { ...schedule, spec: anchored }
-    // The first run is at the given start, which a new schedule rounds down in the same way.
-    if (startMs > nowMs || !hasCount(spec)) return schedule
-    // With COUNT, it would not count a start that has passed, and so gain a run. The whole second
-    // counts instead. If the start came while the schedule was deleted, a backfill makes it up.
-    const isExcluded = spec.excludeTimes.some((time) => timestampMs(time) === startMs)
-    const isMissed = record.lastNominalMs === 0 && record.updatedAtMs < startMs && !isExcluded
-    if (isMissed) return { ...schedule, spec: anchored }
-    // Otherwise that second is excluded, or a backfill would repeat the first run under that time.
-    const excludeTimes = [...spec.excludeTimes, defined(startTime ?? undefined, 'a start is set')]
-    return { ...schedule, spec: { ...anchored, excludeTimes } }
+    const startMs = timestampMs(spec.startTime)
+    // Otherwise "every two weeks" would count from today, and could change its weeks.
+    if (startMs === undefined)
+      return { ...schedule, spec: { ...spec, startTime: toTimestamp(anchorMs) } }
+    // A backfill makes up for a start that came while the schedule was deleted.
+    const isFirstRunOwed = record.lastNominalMs === 0 && record.updatedAtMs < startMs
+    return { ...schedule, spec: toPortableSpec(spec, { anchorMs, nowMs, isFirstRunOwed }) }
   }
 }
 
