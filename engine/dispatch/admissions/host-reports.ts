@@ -45,7 +45,8 @@ export class HostReports {
 
   /**
    * Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. If
-   * `wanted` is given, a healthy host's attempts are listed only if it holds its `namespace/host`.
+   * `wanted` is given, only the attempts of those hosts (`namespace/host`) are listed, and if it is
+   * empty, those of the hosts in trouble.
    */
   listReceivers(
     due: DueTasks,
@@ -66,11 +67,11 @@ export class HostReports {
     const open = new Map(this.#breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))
     const toWallMs = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
     const isWanted = (host: string): boolean =>
-      wanted === undefined || wanted.has(host) || this.#breakers.isSuspect(host, nowMs)
-    return joinReceivers([
-      ...this.#receivers.listStats(namespace, wallMs, isWanted),
-      ...waitedFor,
-    ]).map((stats) => {
+      wanted === undefined || this.#breakers.isSuspect(host, nowMs)
+    const attempted = wanted?.size
+      ? this.#receivers.findStats(namespace, wallMs, wanted)
+      : this.#receivers.listStats(namespace, wallMs, isWanted)
+    return joinReceivers([...attempted, ...waitedFor]).map((stats) => {
       const host = joinKey(namespace, stats.host)
       const failing = this.#breakers.listFailingRoutes(host, nowMs)
       const waits = [...failing, ''].map((route) => this.#breakers.explainWait(host, nowMs, route))

@@ -89,10 +89,21 @@ export class ReceiverTracker {
     isWanted: (name: string) => boolean,
   ): ReceiverStats[] {
     const prefix = keyPrefix(namespace)
-    const listed: ReceiverStats[] = []
-    for (const [name, tracked] of this.hosts) {
+    const names: string[] = []
+    for (const [name, { lastFailureMs }] of this.hosts) {
       if (!name.startsWith(prefix)) continue
-      if (nowMs - tracked.lastFailureMs > receiverLimits.windowMs && !isWanted(name)) continue
+      if (nowMs - lastFailureMs <= receiverLimits.windowMs || isWanted(name)) names.push(name)
+    }
+    return this.findStats(namespace, nowMs, names)
+  }
+
+  /** Like `listStats`, but looks only at the given names (`namespace/host`). */
+  findStats(namespace: string, nowMs: number, names: Iterable<string>): ReceiverStats[] {
+    const prefix = keyPrefix(namespace)
+    const listed: ReceiverStats[] = []
+    for (const name of names) {
+      const tracked = name.startsWith(prefix) ? this.hosts.get(name) : undefined
+      if (tracked === undefined) continue
       const { counts, ...last } = tracked
       const attemptCount = counts.total(columns.attempts, nowMs)
       const failureCount = counts.total(columns.failures, nowMs)

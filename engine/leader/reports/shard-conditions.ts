@@ -57,8 +57,8 @@ export interface ConditionsQuery {
   readonly readsSchedules: boolean
   readonly readsDetails?: boolean
   /**
-   * The details cover these receivers (`namespace/host`), and those that are in trouble on this
-   * shard. Without this field, they cover all.
+   * If this names receivers (`namespace/host`), the details cover only them, and no queues. If it is
+   * empty, they cover the receivers that are in trouble on this shard, and if it is absent, all.
    */
   readonly receivers?: readonly string[]
 }
@@ -209,6 +209,8 @@ export class ConditionReader {
     })
     const namespaces = query.readsDetails === true ? [...new Set(names.map(namespaceOf))] : []
     const wanted = query.receivers && new Set(query.receivers)
+    // The queues' details would flush the shard a second time in one survey.
+    const readsQueues = query.readsDetails === true && !wanted?.size
     return {
       queues,
       settled,
@@ -218,7 +220,7 @@ export class ConditionReader {
       ...(followed?.schedules.groupByQueue(isWatched) ?? { paused: [] }),
       missed: followed?.missed.listMisses(source.machine, isWatched, nowMs) ?? [],
       receivers: namespaces.map((name) => [name, source.reasons.receiversOf(name, wanted)]),
-      details: query.readsDetails === true ? await this.collectDetails(source, queues, due) : [],
+      details: readsQueues ? await this.collectDetails(source, queues, due) : [],
     }
   }
 

@@ -111,7 +111,7 @@ export function buildFailureSample(task: TaskRecord): FailureSample | undefined 
     ...(hasFailedWaiting(task) && { isOfWait: true }),
     error: error.slice(0, wordsMax),
     response: formatResponseText(last).slice(0, wordsMax),
-    atMs: task.endedAtMs || (last?.endedAtMs ?? 0),
+    atMs: findFailureMs(task),
   }
 }
 
@@ -141,20 +141,24 @@ async function readRetryingSamples(
 ): Promise<Map<string, QueueSamples>> {
   const term = indexTermOf.state(namespace, 'RETRYING')
   const bounds = { before: numberCeiling, limit: sampleLimits.retryingMax }
-  const latest = new Map<string, QueueSamples>()
   const entries = await readEntriesBefore(source, term, bounds)
   await loadEntries(source, entries)
-  for (const { key } of entries) {
-    const task = source.machine.peekTask(key)
-    const sample =
-      task?.state === 'RETRYING' && !task.extra?.snoozeKind ? buildFailureSample(task) : undefined
-    if (task === undefined || sample === undefined) continue
-    const queue = siblingKey(key, task.definition.queue)
-    const { retrying = sample, firstRetryMs = Infinity } = latest.get(queue) ?? {}
-    latest.set(queue, {
-      retrying: sample.atMs > retrying.atMs ? sample : retrying,
-      firstRetryMs: Math.min(firstRetryMs, task.attempts[0]?.endedAtMs ?? sample.atMs),
+  const failed = entries
+    .flatMap(({ key }) => source.machine.peekTask(key) ?? [])
+    .filter((task) => task.state === 'RETRYING' && !task.extra?.snoozeKind && findErrorText(task))
+  const samples = new Map<string, QueueSamples>()
+  const byQueue = Map.groupBy(failed, ({ key, definition }) => siblingKey(key, definition.queue))
+  for (const [queue, tasks] of byQueue) {
+    const latest = tasks.reduce((a, b) => (findFailureMs(b) > findFailureMs(a) ? b : a))
+    const firstTimes = tasks.map((task) => task.attempts[0]?.endedAtMs ?? findFailureMs(task))
+    samples.set(queue, {
+      retrying: buildFailureSample(latest),
+      firstRetryMs: Math.min(...firstTimes),
     })
   }
-  return latest
+  return samples
+}
+
+function findFailureMs(task: TaskRecord): number {
+  return task.endedAtMs || (lastFailure(task)?.endedAtMs ?? 0)
 }

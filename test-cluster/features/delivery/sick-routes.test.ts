@@ -203,15 +203,23 @@ test('the problem list counts the attempts of all shards, but only for hosts tha
     )
     const { shards } = scene.cluster.machines[0]?.process?.node ?? assert.fail()
     const reads = { readsDue: false, readsSchedules: false, readsDetails: true }
-    const query = { ...reads, scopes: ['default/'], receivers: [] }
-    const answers = await Promise.all(
-      [...shards.locals.values()].map(({ queries }) => queries.conditions(query, 1_000)),
-    )
-    const stats = answers.flatMap(({ receivers = [] }) => receivers.flatMap(([, some]) => some))
-    assert.deepEqual(
-      new Set(stats.map(({ host }) => host)),
-      new Set(['http://flaky.example', 'https://broken.example', 'https://latest.example']),
-    )
+    const ask = async (wanted: string[]) => {
+      const query = { ...reads, scopes: ['default/'], receivers: wanted }
+      const answers = await Promise.all(
+        [...shards.locals.values()].map(({ queries }) => queries.conditions(query, 1_000)),
+      )
+      const stats = answers.flatMap(({ receivers = [] }) => receivers.flatMap(([, some]) => some))
+      const hasQueues = answers.some(({ details = [] }) => details.length > 0)
+      return { hosts: new Set(stats.map(({ host }) => host)), hasQueues }
+    }
+    assert.deepEqual(await ask([]), {
+      hosts: new Set(['http://flaky.example', 'https://broken.example', 'https://latest.example']),
+      hasQueues: true,
+    })
+    assert.deepEqual(await ask(['default/https://flaky.example']), {
+      hosts: new Set(['https://flaky.example']),
+      hasQueues: false,
+    })
   })
 })
 
