@@ -29,7 +29,7 @@ function stop(reason: string): never {
 }
 
 function runPass(name: StepName, pass: number): Report | undefined {
-  const commit = readRecording()?.commit.replace('+', '') ?? 'HEAD'
+  const commit = readRecording()?.commit ?? 'HEAD'
   if (spawnSync('git', ['diff', '--quiet', commit, '--', ...product], { cwd: root }).status !== 0) {
     stop(`The code differs from ${commit}. Commit it, and delete bench/record/recording.json.`)
   }

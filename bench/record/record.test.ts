@@ -19,10 +19,11 @@ function record(...passes: Record<string, number>[]) {
       figures: [{ name: 'drain', value }],
       faults: value === 0 ? ['tasks were lost'] : [],
     }))
-    const report = { commit: 'abc', machine: {}, measured: [{ runs }] }
+    const report = { commit: 'abc+', machine: {}, measured: [{ runs }] }
     recording = addPass(recording, 'ingest', report as unknown as Report)
   }
-  const read = createReader(recording as Recording)
+  assert.equal(recording?.commit, 'abc')
+  const read = createReader(recording)
   return (side: string, figure = 'drain') => read('ingest', figure, side)
 }
 

@@ -51,7 +51,8 @@ export function writeRecording(recording: Recording): void {
 /** Adds the report as the step's next pass. Without a recording, it begins one. */
 export function addPass(earlier: Recording | undefined, name: StepName, report: Report): Recording {
   const { disk: _disk, load: _load, ...machine } = report.machine
-  const recording = earlier ?? { commit: report.commit, machine, steps: {} }
+  // Deleting the old recording marks the checkout as changed, but the product's code is checked.
+  const recording = earlier ?? { commit: report.commit.replace('+', ''), machine, steps: {} }
   const step = (recording.steps[name] ??= { passes: 0, sides: {} })
   for (const { side, figures, faults } of report.measured.flatMap(listRuns)) {
     const results = (step.sides[side] ??= { figures: {}, faults: [] })
