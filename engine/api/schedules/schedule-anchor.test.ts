@@ -203,8 +203,30 @@ for (const [name, offsetMs, part] of [
     assert.deepEqual(summarizeChanges(await apply(fixture, file)), ['s CREATE'])
     assert.deepEqual((await get(fixture)).nextTimes, nextTimes)
     assert.deepEqual(await exportAllPages(fixture, {}), file)
+    await apply(fixture, [{ schedule: { scheduleId: 's', spec, taskTemplate: template } }])
+    assert.deepEqual((await get(fixture)).nextTimes, nextTimes)
   })
 }
+
+test('going between a file and its export skips no occurrence of a pause', async (t) => {
+  const { fixture, startMs } = await start(t)
+  const spec = specOf('FREQ=DAILY', format(startMs + 30_123))
+  const catchup = { mode: 'CATCHUP_MODE_ALL' }
+  const schedule = { scheduleId: 's', spec, taskTemplate: template, catchup }
+  await createTestSchedule(fixture, schedule)
+  await fixture.schedules('PauseSchedule', { scheduleId: 's' })
+  await fixture.pass(40_000)
+  const [exported] = (await exportAllPages(fixture, {})) as { schedule: object }[]
+  for (const [index, one] of [exported?.schedule, schedule].entries()) {
+    const changes = await apply(fixture, [{ schedule: { ...one, description: `${index}` } }])
+    assert.deepEqual(summarizeChanges(changes), ['s UPDATE'])
+    const { releasedCount } = await fixture.schedules<MessageOutputs['ResumeScheduleResponse']>(
+      'ResumeSchedule',
+      { scheduleId: 's', catchUp: true, validateOnly: true },
+    )
+    assert.equal(Number(releasedCount), 1)
+  }
+})
 
 test('during an upgrade, a rule has the times that an older leader would give it', async (t) => {
   const { fixture } = await start(t)

@@ -40,6 +40,7 @@ export function chooseAnchorMs(
   if (mayRoundUp && gainsFirstRunByRounding(plain, startMs)) return upMs
   // A start that has passed does not run, but a backfill has to find it. It must not use up one of
   // the runs that COUNT promises, nor appear in the past of a schedule that never had it.
-  if (hasPassed && keptMs !== downMs && (hasCount(spec) || keptMs !== undefined)) return startMs
+  const isCounted = before?.anchorMs === downMs
+  if (hasPassed && !isCounted && (hasCount(spec) || keptMs !== undefined)) return startMs
   return gainsFirstRunAtStart(plain, startMs) && router.allows('rulesRunAtStart') ? downMs : startMs
 }

@@ -167,8 +167,10 @@ async function tryUpdate(
   const checked = await checkUpdate(context, read, update, call)
   const nowMs = context.clock.wallMs()
   const ofRuns = update.updatePendingTasks ? [] : warnOfOldTarget(schedule, checked.template, nowMs)
-  const [oldSpec, newSpec] = [readSpec(schedule), checked.stored.message.spec]
-  const isSameSpec = hasSameTimes(schedule, checked)
+  // An export writes the same times with another start, which is no change.
+  const oldSpec = toExportedSpec(schedule, decodeSchedule(schedule.spec), read.clockMs)
+  const newSpec = toExportedSpec(schedule, checked.stored, read.clockMs)
+  const isSameSpec = hasSameTimes(oldSpec, newSpec)
   // Ignore COMPLETED when only validating. ApplyResources validates every schedule with that state,
   // so that times in the past are not an error.
   const completes = staysCompleted(context, changes) && !update.validateOnly
@@ -206,7 +208,7 @@ async function tryUpdate(
   ]
   if (update.validateOnly) {
     const draft = buildUnsavedSchedule(context, read, checked, settledMs)
-    const spec = call.isApplied ? toExportedSpec(schedule, checked.stored, read.clockMs) : newSpec
+    const spec = call.isApplied ? newSpec : checked.stored.message.spec
     return { schedule: { ...draft, spec }, inFlightAttempt: null, warnings }
   }
   const { runningCount, buffer, lastEndMs } = lifeOf(schedule)
@@ -263,10 +265,9 @@ export async function readInFlightAttempt(
   return describeInFlightAttempt((await afterWrite(read)).tasks[0], outcome)
 }
 
-function hasSameTimes(schedule: ScheduleRecord, { stored }: CheckedSchedule): boolean {
+function hasSameTimes(before: ScheduleMessage['spec'], after: ScheduleMessage['spec']): boolean {
   const codec = apiCodec('ScheduleSpec')
-  const bytesOf = ({ spec }: ScheduleMessage): Buffer => Buffer.from(codec.encode(spec ?? {}))
-  return bytesOf(decodeSchedule(schedule.spec).message).equals(bytesOf(stored.message))
+  return Buffer.from(codec.encode(before ?? {})).equals(codec.encode(after ?? {}))
 }
 
 /** Restores the form of a job's input, which clients do not see, unless the input has changed. */
