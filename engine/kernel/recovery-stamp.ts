@@ -7,7 +7,6 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
 import { readTextFile } from './text-file.ts'
-import { memoized } from './caches.ts'
 import type { NodeConfig } from './config.ts'
 
 export const recoveryFileName = 'recovery.yaml'
@@ -24,19 +23,27 @@ const stampSchema = z.object({
 
 export type RecoveryStamp = z.infer<typeof stampSchema>
 
+/** A node passes its environment, which a simulation replaces. */
+interface KeyFiles {
+  readKeyFile(path: string): string
+}
+
+const keyFingerprints = new WeakMap<NodeConfig, Fingerprints>()
+
 /**
  * Computes the fingerprints of the cluster's own keys. Their files are read once for each reload.
  */
-export const fingerprintKeys = memoized(
-  ({ tls, access, secrets }: NodeConfig): Fingerprints =>
+export function fingerprintKeys(config: NodeConfig, files?: KeyFiles): Fingerprints {
+  return keyFingerprints.getOrInsertComputed(config, ({ tls, access, secrets }) =>
     hashValues({
-      'tls.authorityFile': tryRead(tls?.authorityFile),
-      'access.rootKeyFile': tryRead(access?.rootKeyFile),
-      'secrets.keyFile': tryRead(secrets.keyFile),
+      'tls.authorityFile': tryRead(tls?.authorityFile, files),
+      'access.rootKeyFile': tryRead(access?.rootKeyFile, files),
+      'secrets.keyFile': tryRead(secrets.keyFile, files),
     }),
-)
+  )
+}
 
-export function fingerprintSettings(config: NodeConfig): Fingerprints {
+export function fingerprintSettings(config: NodeConfig, files?: KeyFiles): Fingerprints {
   const { location = '', encryptTo, s3 } = config.backup
   const ofBackups = hashValues({
     'backup.location': location.replace(/\/+$/, ''),
@@ -46,7 +53,7 @@ export function fingerprintSettings(config: NodeConfig): Fingerprints {
     'backup.s3.roleArn': s3.endpoint && (s3.roleArn ?? ''),
     'backup.s3.externalId': s3.roleArn && (s3.externalId ?? ''),
   })
-  return { ...ofBackups, ...fingerprintKeys(config) }
+  return { ...ofBackups, ...fingerprintKeys(config, files) }
 }
 
 /** Lists the settings that are known on both sides, and differ. */
@@ -86,9 +93,12 @@ function hashValues(values: Readonly<Record<string, string | undefined>>): Finge
   return hashes
 }
 
-function tryRead(path: string | undefined): string | undefined {
+function tryRead(
+  path: string | undefined,
+  files: KeyFiles = { readKeyFile: readTextFile },
+): string | undefined {
   try {
-    return path === undefined ? undefined : readTextFile(path)
+    return path === undefined ? undefined : files.readKeyFile(path)
   } catch {
     return undefined
   }

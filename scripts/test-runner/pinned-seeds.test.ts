@@ -30,6 +30,12 @@ const pins: readonly SeededRun[] = [
     seed: 278,
     test: 'each local time runs once under changing zone rules, seed 278',
   },
+  // A backup read the key files past the node's environment, and so left the simulation.
+  {
+    file: 'test-cluster/sim/archive.test.ts',
+    seed: 448_063_271,
+    test: 'the archive restores the live state after the faults of seed 448063277',
+  },
   // A starved node checked itself so rarely that it took over 30 s to stand aside.
   {
     file: 'test-cluster/sim/sick/sick-parts.test.ts',

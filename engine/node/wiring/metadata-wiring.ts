@@ -112,7 +112,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
   }
   const ofBackups = { ...context, clock: node.quorumBoundedClock }
   const backupConfig = () => node.config.backup
-  const keyFingerprints = () => fingerprintKeys(node.config)
+  const keyFingerprints = () => fingerprintKeys(node.config, node.environment)
   const backups = new BackupScheduler({ ...ofBackups, keyFingerprints }, backupConfig)
   const checker = new BackupChecker(ofBackups, backupConfig)
   const backupLocation = new LocationWatch({

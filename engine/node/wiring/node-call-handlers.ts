@@ -171,7 +171,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
       isScheduled: node.config.backup.every !== undefined,
       ...(node.config.backup.continuous && { archivedMs: node.archiver.completeMs }),
       destination: describeDestination(node.config.backup),
-      fingerprints: fingerprintSettings(node.config),
+      fingerprints: fingerprintSettings(node.config, node.environment),
       proof: node.leaderWork?.backups.proof,
       directory: node.leaderWork?.backupLocation.report,
     },
